@@ -1,4 +1,4 @@
-/** The import rules (see docs/development/code-layout.md). */
+/** The import rules (see design/code-layout.md). */
 
 /** The directories of src, lowest first. Each may import only those before it, so no two import each other. */
 const TOP_LEVEL = [

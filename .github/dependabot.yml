@@ -1,4 +1,4 @@
-# docs/development/releasing.md#dependencies
+# design/releasing.md#dependencies
 version: 2
 updates:
   - package-ecosystem: npm

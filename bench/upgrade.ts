@@ -83,7 +83,7 @@ async function plainDowntimeMs({ binaries, home }: Bench, next: Binaries, leader
     const segmentMb = (await readControlData(from)).walSegmentBytes / 2 ** 20;
     await run(next, "initdb", ["-k", "-U", "postgres", `--wal-segsize=${segmentMb}`, "-D", to]);
     await start(binaries, from);
-    // docs/development/upgrade.md#column-versions
+    // design/upgrade.md#column-versions
     const input = "update pg_attribute set attoptions = null where attoptions::text ~ 'pg_attver'; checkpoint";
     await run(binaries, "psql", ["-h", cwd, "-X"], { input });
     const startedMs = performance.now();

@@ -1,4 +1,4 @@
-/** Read throughput after a leader change, and the cost of prewarming: docs/development/prewarming.md#benchmark */
+/** Read throughput after a leader change, and the cost of prewarming: design/prewarming.md#benchmark */
 import { rm, writeFile } from "node:fs/promises";
 import { type Bench, describeMachine, runBench } from "./bench.js";
 import { choicesFlag, flag, integerFlag, integerListFlag, UsageError } from "./options.js";

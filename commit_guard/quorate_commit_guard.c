@@ -1,6 +1,6 @@
 /*
  * Keeps a commit that no quorum has from being reported to anyone:
- * docs/development/replication.md#commit-guard
+ * design/replication.md#commit-guard
  *
  * - A cancelled or terminated commit keeps waiting. PostgreSQL reports a
  *   WARNING just before it abandons that wait. The transaction is then still

@@ -1,5 +1,5 @@
 -- The outcome of an interrupted COMMIT, for PostgreSQL 15 to 19: docs/connecting/commit-outcome.md
--- Why the answers are final: docs/development/commits.md#commit-outcome
+-- Why the answers are final: design/commits.md#commit-outcome
 --
 -- Install once per database, on the primary, as a superuser:
 --   psql -v ON_ERROR_STOP=1 -f commit_outcome.sql DATABASE

@@ -1,5 +1,5 @@
 /**
- * Compiles the commit guard for each major version of PostgreSQL (docs/development/releasing.md#the-commit-guard), and the
+ * Compiles the commit guard for each major version of PostgreSQL (design/releasing.md#the-commit-guard), and the
  * addon that locks memory.
  */
 

@@ -41,7 +41,7 @@ const DATA_FILES = [
   "read_your_writes.sql",
   "commit_outcome.sql",
 ];
-const DOCUMENTS = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "docs"];
+const DOCUMENTS = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "docs", "design"];
 
 export function listFiles(dir: string): string[] {
   const paths = readdirSync(dir, { recursive: true, encoding: "utf8" });

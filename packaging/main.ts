@@ -1,4 +1,4 @@
-/** `npm run package`: builds the .deb, the .rpm and the tarball. See docs/development/releasing.md */
+/** `npm run package`: builds the .deb, the .rpm and the tarball. See design/releasing.md */
 import { copyFileSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
 import { Command, InvalidArgumentError } from "@commander-js/extra-typings";

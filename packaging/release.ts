@@ -1,4 +1,4 @@
-/** `npm run release`: builds every file of a release, or publishes its images and chart. See docs/development/releasing.md */
+/** `npm run release`: builds every file of a release, or publishes its images and chart. See design/releasing.md */
 import { existsSync, mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { Command } from "@commander-js/extra-typings";

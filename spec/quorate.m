@@ -1,4 +1,4 @@
--- Quorate's consensus protocol (docs/development/protocol.md), in Murphi. Each procedure under "Actions" is one atomic
+-- Quorate's consensus protocol (design/protocol.md), in Murphi. Each procedure under "Actions" is one atomic
 -- step, and each `assume` is a rule without which the step cannot happen.
 --
 -- The durability policy is a parameter: Satisfies(r, leader, s) is true if, under ruleset r, copies on the nodes s make

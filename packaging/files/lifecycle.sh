@@ -1,4 +1,4 @@
-# Shared by the maintainer scripts of the .deb and the .rpm. See docs/development/releasing.md
+# Shared by the maintainer scripts of the .deb and the .rpm. See design/releasing.md
 lib=/usr/lib/quorate
 
 has_systemd() { [ -d /run/systemd/system ]; }

@@ -1,4 +1,4 @@
-/** `recovery_min_apply_delay`, which makes an observer a delayed standby: docs/development/promotion.md#delayed-observers */
+/** `recovery_min_apply_delay`, which makes an observer a delayed standby: design/promotion.md#delayed-observers */
 import { lookUp } from "../core/lookup.js";
 import type { NodeConfig } from "./cluster_config.js";
 

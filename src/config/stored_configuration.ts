@@ -1,6 +1,6 @@
 /**
  * The copy of a cluster's configuration that goes into its backups. It has no secrets, and no commands, which may
- * contain some: docs/development/backups.md#recovery-from-an-empty-cluster
+ * contain some: design/backups.md#recovery-from-an-empty-cluster
  */
 
 import { deflateSync, inflateSync } from "node:zlib";

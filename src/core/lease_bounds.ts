@@ -1,5 +1,5 @@
 /**
- * Lease durations (docs/development/leases.md#leases) and the clock bounds that they assume.
+ * Lease durations (design/leases.md#leases) and the clock bounds that they assume.
  *
  * The leader counts a lease from the time it *sent* the request. The follower honors the grant from the time it
  * *received* the request, and for longer (`holdMs`). The leader's lease therefore expires first, regardless of message

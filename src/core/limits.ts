@@ -12,7 +12,7 @@ export const PENDING_CALLS_MAX = 16;
 /**
  * Maximum amount by which a single node may raise the highest term. A node that was down falls this far behind only
  * after three days of continuously failing elections, at one per minute. A promotion creates a file for each skipped
- * timeline, which for this many takes a fraction of a second (docs/development/promotion.md#choosing-the-timeline).
+ * timeline, which for this many takes a fraction of a second (design/promotion.md#choosing-the-timeline).
  */
 export const TERM_LEAP_MAX = 5000n;
 
@@ -48,7 +48,7 @@ export const PROMISES_KEPT = 8;
 
 /**
  * Data size from which a diverged node is rewound. Less data is cloned in about 20 s at 1 Gbit/s, and a node keeps its
- * vote during a clone (docs/development/rejoining.md#rejoining).
+ * vote during a clone (design/rejoining.md#rejoining).
  */
 export const REWIND_FROM_BYTES = 2 ** 31;
 

@@ -62,7 +62,7 @@ export interface PostgresPort {
 
 /**
  * Keeps a primary suspended while it has no lease, and stops PostgreSQL if the sidecar dies or hangs for too long
- * (docs/development/leases.md#fencing-watchdog).
+ * (design/leases.md#fencing-watchdog).
  */
 export interface FencingWatchdogPort {
   /** Called after each step, before its effects, and when the lease expires during a state file write. */

@@ -1,6 +1,6 @@
 /**
  * Formats the SQL that a hint advises. A superuser pastes the result into a shell, and any user can choose the name of
- * a table, so a name must never become code: docs/development/code-layout.md#where-to-make-a-change
+ * a table, so a name must never become code: design/code-layout.md#where-to-make-a-change
  *
  * Unusual characters become escape sequences. Quoting alone would not survive what happens to a message on its way to
  * the screen, such as the masking of passwords and of control characters.

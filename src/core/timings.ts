@@ -3,7 +3,7 @@ import { leaseTimings, NO_LEASES, replicationLeaseMs } from "./lease_bounds.js";
 
 /**
  * All protocol durations in ms, derived from the failure detection timeout `detect`
- * (docs/development/detection.md#timings). Only the lease durations affect safety. Other wrong values cause delays or
+ * (design/detection.md#timings). Only the lease durations affect safety. Other wrong values cause delays or
  * unnecessary elections.
  */
 export interface Timings extends LeaseTimings {

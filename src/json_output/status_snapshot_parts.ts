@@ -153,7 +153,7 @@ export function diskSpaceJson(status: NodeStatus | null) {
 
 /**
  * The leader's timeline, its parent and the switch point, as needed for point-in-time recovery
- * (docs/development/backups.md#wal-archiving-and-restore).
+ * (design/backups.md#wal-archiving-and-restore).
  */
 export function timelineJson({ volatile }: State, leader: NodeStatus | null) {
   const history = volatile.leading?.history ?? volatile.following?.ready?.history ?? null;

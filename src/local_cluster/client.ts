@@ -89,7 +89,7 @@ interface Notice {
 
 /**
  * The wait for synchronous replication was canceled: COMMIT returns, but a quorum may not have flushed it
- * (docs/development/postgres.md#trap-14).
+ * (design/postgres.md#trap-14).
  */
 export function voidsAcknowledgement({ severity, code }: Notice): boolean {
   return severity === "WARNING" && (code === "01000" || code === "57P01");

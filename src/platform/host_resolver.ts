@@ -1,4 +1,4 @@
-/** Resolves host names for all connections of a process: docs/development/replication.md#host-name-resolution */
+/** Resolves host names for all connections of a process: design/replication.md#host-name-resolution */
 import { lookup } from "node:dns/promises";
 import { isIP, type LookupFunction, Socket } from "node:net";
 import { withTimeout } from "./polling.js";

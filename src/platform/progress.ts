@@ -1,4 +1,4 @@
-/** Distinguishes slow work from hung work: docs/development/server.md#progress-of-long-operations */
+/** Distinguishes slow work from hung work: design/server.md#progress-of-long-operations */
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { ChildProcess } from "node:child_process";
 import { CodedError } from "./errors.js";

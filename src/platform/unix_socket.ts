@@ -1,4 +1,4 @@
-/** Connects to a Unix socket whose file system may hang: docs/development/detection.md#the-event-loop */
+/** Connects to a Unix socket whose file system may hang: design/detection.md#the-event-loop */
 import { constants } from "node:fs";
 import { Socket } from "node:net";
 import { untilPathResponds } from "./path_lookup.js";

@@ -1,4 +1,4 @@
-/** The lines of pg_ident.conf that an operator may supply: docs/development/sessions.md#public-sockets */
+/** The lines of pg_ident.conf that an operator may supply: design/sessions.md#public-sockets */
 
 /** Admits the sidecar while other OS users can reach a socket. */
 export const SIDECAR_MAP = "quorate_sidecar";

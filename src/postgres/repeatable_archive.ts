@@ -1,6 +1,6 @@
 /**
  * A new leader archives past WAL again, so `archive_command` must accept a file that is already archived. The command in
- * PostgreSQL's manual does not, and is replaced by one that does: docs/development/backups.md#wal-archiving-and-restore
+ * PostgreSQL's manual does not, and is replaced by one that does: design/backups.md#wal-archiving-and-restore
  */
 
 /** One word of the shell, without a command substitution. */

@@ -1,6 +1,6 @@
-/** What differs between the supported major versions: docs/development/postgres-versions.md */
+/** What differs between the supported major versions: design/postgres-versions.md */
 
-/** The record types that a truncated tail may contain, by resource manager: docs/development/wal-truncation.md */
+/** The record types that a truncated tail may contain, by resource manager: design/wal-truncation.md */
 const DISCARDABLE_15 = {
   xlog: [0x30, 0x40, 0x70, 0xa0, 0xb0],
   transaction: [0x00, 0x10, 0x20, 0x30, 0x40, 0x50, 0x60],

@@ -1,5 +1,5 @@
 /**
- * Runs the command from V8's bytecode instead of parsing its modules: docs/development/releasing.md#compile-cache. The
+ * Runs the command from V8's bytecode instead of parsing its modules: design/releasing.md#compile-cache. The
  * cache is part of the installation, so only a user who may change the code can change it.
  */
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";

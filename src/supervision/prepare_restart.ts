@@ -1,4 +1,4 @@
-/** Decides whether and for how long PostgreSQL keeps running during a sidecar restart: docs/development/leases.md#sidecar-restarts */
+/** Decides whether and for how long PostgreSQL keeps running during a sidecar restart: design/leases.md#sidecar-restarts */
 
 import { setTimeout as delay } from "node:timers/promises";
 import { EXTENDED_LEASE_TIMEOUT_MS } from "../core/lease_bounds.js";

@@ -1,6 +1,6 @@
 /**
  * Serves the WAL of a witness to a candidate, whose walreceiver streams it as from any standby
- * (docs/development/elections.md#candidate-selection). Only candidates need it, so it is available only while the
+ * (design/elections.md#candidate-selection). Only candidates need it, so it is available only while the
  * witness has stopped replication.
  */
 
@@ -283,7 +283,7 @@ class Connection {
 
 /**
  * A standby requests the history of every timeline up to the latest, including unused ones, and retries forever if one
- * is missing. A file with only a comment satisfies it (docs/development/postgres.md#trap-10).
+ * is missing. A file with only a comment satisfies it (design/postgres.md#trap-10).
  */
 function historyText({ history, serverVersion }: ServedWal, requestedTimeline: Term): string {
   const isUsed =

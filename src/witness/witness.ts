@@ -34,7 +34,7 @@ type ActionOf<Kind extends PostgresAction["kind"]> = Extract<PostgresAction, { r
 
 export class Witness implements PostgresPort {
   private wal: WalStore | null = null;
-  /** Why the stored WAL could not be opened (docs/development/rejoining.md#damaged-witness). */
+  /** Why the stored WAL could not be opened (design/rejoining.md#damaged-witness). */
   private damage: string | null = null;
   private receiver: Receiver | null = null;
   /** The WAL clone in progress, next to the current WAL. */

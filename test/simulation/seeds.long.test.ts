@@ -127,7 +127,7 @@ describe.runIf(open.length > 0)("runs of known unfixed bugs still fail (move the
   }
 });
 
-describe("the model reproduces duplicate standby names (docs/development/postgres.md#trap-17)", () => {
+describe("the model reproduces duplicate standby names (design/postgres.md#trap-17)", () => {
   const config: SimConfig = {
     ...drawConfig(1),
     ...FEATURE_DEFAULTS,

@@ -33,7 +33,7 @@ export function releaseCommits(world: ScriptedCluster, leader: PostgresModel): v
   }
 }
 
-/** Delivers an ack that a follower sent before it stopped (docs/development/invariants.md#h10). */
+/** Delivers an ack that a follower sent before it stopped (design/invariants.md#h10). */
 export function deliverAck(world: ScriptedCluster, link: string): void {
   const [from = "", to = ""] = link.split("->");
   const lsn: Lsn | undefined = world.acksInFlight.get(link);

@@ -8,7 +8,7 @@ export const BROKEN = /FATAL|VIOLATION/;
 
 /**
  * The cluster-wide checks that run after every step. Returns one line per violation. I3 and I8 do not hold between
- * force-removed nodes and the others (docs/development/regions.md#forks).
+ * force-removed nodes and the others (design/regions.md#forks).
  */
 export function checkCluster(world: ScriptedCluster): string[] {
   const machines = [...world.machines.values()];

@@ -108,7 +108,7 @@ export class PostgresModel {
   /** `on`, `off` or `advancing`. */
   archive = "off";
   rewindsNothing = false;
-  /** The timeline of the last checkpoint (docs/development/postgres.md#trap-8). */
+  /** The timeline of the last checkpoint (design/postgres.md#trap-8). */
   checkpointed: Term = 1n;
   clone: { readonly log: readonly Entry[]; readonly system: string } | null = null;
   directories: readonly Directory[] = [];
@@ -155,7 +155,7 @@ export class PostgresModel {
     return { timeline, ancestors };
   }
 
-  /** A slot admits one connection. PostgreSQL accepts any number without a slot (docs/development/invariants.md#h11). */
+  /** A slot admits one connection. PostgreSQL accepts any number without a slot (design/invariants.md#h11). */
   serves(follower: NodeIdentity): boolean {
     if (upstreamSlotName(follower, this.primary ?? 0n, false) === "") return true;
     return this.slots.get(follower.id) === follower.incarnation && !this.orphanedSenders.has(follower.id);
@@ -197,7 +197,7 @@ export class PostgresModel {
 
   /**
    * Whether the server starts no walreceiver yet, or requests WAL that this leader does not have
-   * (docs/development/postgres.md#trap-26).
+   * (design/postgres.md#trap-26).
    */
   requestsMissingWal(leader: PostgresModel): boolean {
     const { partialEntry, emptyTimeline } = this;
@@ -458,7 +458,7 @@ export class PostgresModel {
     this.rewindInterrupted = true;
   }
 
-  /** If the source has no checkpoint of its own timeline, pg_rewind changes nothing and reports success (docs/development/postgres.md#trap-8). */
+  /** If the source has no checkpoint of its own timeline, pg_rewind changes nothing and reports success (design/postgres.md#trap-8). */
   private rewind(op: number, leader: PostgresModel): PostgresReport {
     if (leader.primary === null)
       return { kind: "failed", op, reason: `${leader.id} is not a primary`, data: "present" };

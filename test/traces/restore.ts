@@ -1,4 +1,4 @@
-/** Restored copies and previous data in scripts (docs/development/bootstrap.md#restores). */
+/** Restored copies and previous data in scripts (design/bootstrap.md#restores). */
 
 import type { Event } from "../../src/core/messages/events.js";
 import type { PostgresAction, PostgresReport } from "../../src/core/messages/postgres.js";

@@ -246,7 +246,7 @@ export class ScriptedCluster {
 
   /**
    * Resumes a frozen machine. Its timers fire before the messages queued in its sockets. Reads just before it is fenced
-   * are not checked, because the protocol does not prevent them (docs/development/invariants.md#postgresql-limitations).
+   * are not checked, because the protocol does not prevent them (design/invariants.md#postgresql-limitations).
    */
   thaw(machine: Machine): void {
     machine.frozen = false;

@@ -6,15 +6,15 @@ import type { Source } from "./sources.js";
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 
 /** The directories and files that may refer to a page. */
-const CITING = ["src", "test", "tools", "bench", "proto", "deploy", "docs", "spec", ".ci", "README.md"];
+const CITING = ["src", "test", "tools", "bench", "proto", "deploy", "docs", "design", "spec", ".ci", "README.md"];
 const CITING_EXTENSIONS = /\.(ts|md|m|proto|txt|yml|yaml|service|cjs|sh)$|^\.ci\/run$/;
 
 /** This test contains broken references on purpose. */
 const OWN_TEST = "test/unit/tools/lint/citations.test.ts";
 
-/** `docs/development/leases.md#leases` in a comment or a text. */
-const CITATION = /\bdocs\/[\w/-]+\.md(?:#[\w-]+)?/g;
-/** `[text](../docs/development/leases.md#leases)` in a page: relative to it. */
+/** `design/leases.md#leases` in a comment or a text. */
+const CITATION = /\b(?:docs|design)\/[\w/-]+\.md(?:#[\w-]+)?/g;
+/** `[text](../design/leases.md#leases)` in a page: relative to it. */
 const LINK = /\]\((?!\w+:)([^)\s#]*)(#[^)\s]+)?\)/g;
 /** Documents that are not in the repository. */
 const EXTERNAL_DOCUMENTS =

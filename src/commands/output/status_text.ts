@@ -48,7 +48,7 @@ export function postgresText(node: StatusJson["nodes"][number]): string {
 
 /**
  * Shows the value for `recovery_target_timeline`, because `latest` may select a timeline that never had a leader
- * (docs/development/postgres.md#trap-9).
+ * (design/postgres.md#trap-9).
  */
 function timelineFields({ timeline }: StatusJson): [string, string][] {
   if (timeline == null) return [];

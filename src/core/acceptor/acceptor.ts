@@ -1,5 +1,5 @@
 /**
- * The acceptor handles `Recruit`, `Promote` and `Follow` (docs/development/elections.md#recruitment).
+ * The acceptor handles `Recruit`, `Promote` and `Follow` (design/elections.md#recruitment).
  *
  * A node promises a term to only one attempt, follows no leader whose term is below its promise, and starts at most one
  * promotion per term. It persists the state behind each guarantee before it replies. The reply to `Recruit` needs the
@@ -52,7 +52,7 @@ export function refuse(ctx: StepContext, code: RefusalCode, reason: string): { o
 }
 
 /**
- * Refuses an unknown node, or a term far above those that members report (docs/development/membership.md#unknown-nodes).
+ * Refuses an unknown node, or a term far above those that members report (design/membership.md#unknown-nodes).
  * The code `not_ready` makes the sender retry, because this node may not have received the newer ruleset or the other
  * members' statuses yet.
  */
@@ -81,7 +81,7 @@ function refuseIfUntrusted(
   return true;
 }
 
-/** No leader may use the timeline of upgraded data (docs/development/invariants.md#i3). This precedes any request. */
+/** No leader may use the timeline of upgraded data (design/invariants.md#i3). This precedes any request. */
 export function promiseUpgradeTimeline(ctx: StepContext): void {
   const { upgrade } = ctx.config;
   if (typeof upgrade === "object" && ctx.durable.promise.term < upgrade.timeline)
@@ -96,7 +96,7 @@ export function onRecruit(ctx: StepContext, call: string, from: Sender, request:
   const other = systemIdMismatch(ctx, from);
   if (other !== null) return reply("foreign_cluster", other);
   // The coordinator was reverted to a snapshot and has not detected that yet. It would count its own reply although
-  // it has lost promises (docs/development/rejoining.md#restored-and-foreign-data).
+  // it has lost promises (design/rejoining.md#restored-and-foreign-data).
   if (lookUp(ctx.volatile.peers, from.node)?.lostPromise === true)
     return reply(
       "non_voter",
@@ -266,7 +266,7 @@ export function onPromote(ctx: StepContext, call: string, from: Sender, request:
     return reply("cannot_lead", `${ctx.self} cannot bootstrap a cluster because the cluster already exists`);
   failPendingRecruits(ctx, "already_follows", `${ctx.self} is being promoted in term ${request.term}`);
   ctx.persist({ promotionStarted: request.term, bootstrapping: runsInitdb ? request.term : ctx.durable.bootstrapping });
-  // The chosen position has every acknowledged commit (docs/development/invariants.md#i4).
+  // The chosen position has every acknowledged commit (design/invariants.md#i4).
   if (ctx.durable.conditionalVote === true) ctx.persist({ conditionalVote: undefined });
   beginLease(ctx, request.leases);
   becomeLeader(ctx, request);
@@ -309,7 +309,7 @@ export function onFollow(ctx: StepContext, call: string, from: Sender, request: 
   }
   const { following } = ctx.volatile;
   if (following !== null && following.term === request.term && following.leader !== request.leader) {
-    // A term has only one leader (docs/development/invariants.md#i3), and this request names a second.
+    // A term has only one leader (design/invariants.md#i3), and this request names a second.
     return reply("already_follows", `${ctx.self} is following ${following.leader} in term ${request.term}`);
   }
   if (ctx.postgres.data === "unmanaged")
@@ -401,7 +401,7 @@ function takeOverAdoptedData(ctx: StepContext): void {
 
 /**
  * A force-removed node that runs again is notified by the members
- * (docs/development/membership.md#force-removing-lost-nodes). It then stops replication permanently: the cluster has
+ * (design/membership.md#force-removing-lost-nodes). It then stops replication permanently: the cluster has
  * continued without it, and its data may be the only copy of lost commits.
  * @param status A member's status. The removal is in the WAL of every node that has followed a leader since.
  */

@@ -1,5 +1,5 @@
 /**
- * The candidate's side of a catch-up (docs/development/elections.md#candidate-selection). Before its promotion, the
+ * The candidate's side of a catch-up (design/elections.md#candidate-selection). Before its promotion, the
  * candidate streams the WAL that it is missing from a node that has the newest position. Both nodes have promised the
  * term to the same attempt and stopped replication.
  *

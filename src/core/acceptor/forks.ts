@@ -1,6 +1,6 @@
 /**
  * Keeps a node whose WAL a forced promotion has left behind out of the surviving history
- * (docs/development/regions.md#forks). Streaming would mix two histories, and a rewind or clone would destroy what may
+ * (design/regions.md#forks). Streaming would mix two histories, and a rewind or clone would destroy what may
  * be the only copy of acknowledged commits.
  */
 

@@ -1,4 +1,4 @@
-/** Maintains the state behind `RegionEvidence` (docs/development/regions.md#restarted-regions). */
+/** Maintains the state behind `RegionEvidence` (design/regions.md#restarted-regions). */
 
 import { MEMBERS_MAX } from "../limits.js";
 import { lookUp } from "../lookup.js";

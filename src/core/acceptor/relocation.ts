@@ -1,5 +1,5 @@
 /**
- * Relocation of a node whose `data_dir` was copied (docs/development/rejoining.md#copied-nodes). If the old host is
+ * Relocation of a node whose `data_dir` was copied (design/rejoining.md#copied-nodes). If the old host is
  * started again, two instances share one name, promise and vote. For example, one instance of n2 could form a majority
  * with n1, and the other with n3.
  *
@@ -47,7 +47,7 @@ function promiseHighestTerm(ctx: StepContext): void {
   ctx.persist({ promise: { term, attempt: null } });
 }
 
-/** A leader is established only after all earlier leases have expired (docs/development/invariants.md#h13). */
+/** A leader is established only after all earlier leases have expired (design/invariants.md#h13). */
 function ruleOutFormerPrimary(ctx: StepContext): void {
   if (ctx.durable.copied !== true) return;
   const { leading, following } = ctx.volatile;

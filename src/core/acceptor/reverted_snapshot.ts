@@ -1,5 +1,5 @@
 /**
- * Detects that this node was reverted to a snapshot (docs/development/rejoining.md#restored-and-foreign-data).
+ * Detects that this node was reverted to a snapshot (design/rejoining.md#restored-and-foreign-data).
  *
  * Such a node has lost promises and WAL, and cannot detect that alone. Its peers include its last observed promise in
  * each status and `Recruit`. The node then promises that term again and becomes a non-voter, and persists both before

@@ -3,7 +3,7 @@ import { withPromise } from "../state/durable.js";
 import type { StepContext } from "../state/step_context.js";
 import { dropPositionOnlyVote } from "../term/position_only_vote.js";
 
-/** Starts to relocate the node to this instance (docs/development/rejoining.md#copied-nodes). */
+/** Starts to relocate the node to this instance (design/rejoining.md#copied-nodes). */
 export function startRelocation(ctx: StepContext): void {
   const { config, durable } = ctx;
   if (config.location === undefined || durable.moved?.location === config.location) return;

@@ -1,6 +1,6 @@
 /**
  * The one policy for disruptive actions that a sidecar starts by itself:
- * docs/development/detection.md#backoff-of-automatic-actions
+ * design/detection.md#backoff-of-automatic-actions
  *
  * Example: a job fills the disk of leader n1, which switches over to n2. The job then fills the disk of n2. The
  * switchover has failed, so n2 reports that and stays. It tries again after one minute, and the next leader after four.

@@ -1,4 +1,4 @@
-/** Handles `Recruit` replies from nodes with replay lag (docs/development/elections.md#replay-lag). */
+/** Handles `Recruit` replies from nodes with replay lag (design/elections.md#replay-lag). */
 
 import { LAG_CAUGHT_UP_BYTES } from "../limits.js";
 import { lookUp } from "../lookup.js";
@@ -33,7 +33,7 @@ export function hasReplayed({ replies }: Recruiting, id: NodeId): boolean {
   return answer !== undefined && isReplayed(answer);
 }
 
-/** Whether the proposal's rulesets were read as of its position (docs/development/invariants.md#h6). */
+/** Whether the proposal's rulesets were read as of its position (design/invariants.md#h6). */
 export function hasRulesetsAtPosition(election: Recruiting, { recruited, position }: Proposal): boolean {
   return recruited.some((id) => {
     const answer = lookUp(election.replies, id);

@@ -1,5 +1,5 @@
 /**
- * The coordinator's side of a catch-up (docs/development/elections.md#candidate-selection). The candidate first streams
+ * The coordinator's side of a catch-up (design/elections.md#candidate-selection). The candidate first streams
  * the newest WAL from a node that cannot or should not lead, or that has replay lag.
  */
 

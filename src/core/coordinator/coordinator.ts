@@ -1,5 +1,5 @@
 /**
- * The coordinator runs elections (docs/development/elections.md#leader-election).
+ * The coordinator runs elections (design/elections.md#leader-election).
  *
  * Stages: idle → recruiting → catching up (if the candidate is missing WAL) → promoting → idle. An election starts when
  * this node suspects the leader and the pre-vote shows that it would succeed. With too few replies, the coordinator

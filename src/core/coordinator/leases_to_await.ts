@@ -1,4 +1,4 @@
-/** Determines which leases of earlier leaders a new leader must wait for (docs/development/leases.md#leases). */
+/** Determines which leases of earlier leaders a new leader must wait for (design/leases.md#leases). */
 
 import { lookUp } from "../lookup.js";
 import type { RecruitReply, RemainingLease } from "../messages/nodes.js";

@@ -62,7 +62,7 @@ function neverEstablished(ctx: StepContext, leading: Leading): Suspicion | null 
 /**
  * The leader has written the decided marker, but nodes that the old rulesets need have failed. The marker cannot be
  * rolled back, and without those nodes the old rulesets stay in effect. The nodes that have the marker elect under the
- * new ruleset alone, and enough of them are connected (docs/development/membership.md#the-decided-mark).
+ * new ruleset alone, and enough of them are connected (design/membership.md#the-decided-mark).
  */
 function markerCannotBecomeDurable(ctx: StepContext, leading: Leading): Suspicion | null {
   const mark = pendingMarker(ctx, leading);

@@ -1,6 +1,6 @@
 /**
- * How long an election waits for a node of the home region (docs/development/regions.md#home-region) or for a fitter
- * node (docs/development/elections.md#takeover-assessment), when it could elect another at once. Safety does not depend
+ * How long an election waits for a node of the home region (design/regions.md#home-region) or for a fitter
+ * node (design/elections.md#takeover-assessment), when it could elect another at once. Safety does not depend
  * on this.
  */
 

@@ -1,5 +1,5 @@
 /**
- * Coordinates a restore (docs/development/bootstrap.md#restores): recruits every member, promotes the directory
+ * Coordinates a restore (design/bootstrap.md#restores): recruits every member, promotes the directory
  * privately, and waits for the swap. The election stays in its recruiting stage throughout, so that the other nodes wait.
  */
 

@@ -1,6 +1,6 @@
 /**
  * Missing heartbeats are no evidence against a leader while this node is itself cut off or stalled, or while only the
- * leader's sidecar is silent (docs/development/detection.md#transient-faults). All delays are bounded.
+ * leader's sidecar is silent (design/detection.md#transient-faults). All delays are bounded.
  */
 
 import { lookUp } from "../lookup.js";

@@ -1,6 +1,6 @@
 /**
  * The failure detector derives a suspicion from the statuses received and their timing
- * (docs/development/detection.md#failure-detection).
+ * (design/detection.md#failure-detection).
  *
  * First-hand evidence needs no confirmation: the leader's own sidecar reports that it has stepped down. Missing
  * heartbeats are second-hand evidence, because this node may be the isolated one. An election then starts only if other

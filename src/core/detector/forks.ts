@@ -1,4 +1,4 @@
-/** Reports the reachable peers that are on the other side of a forced removal (docs/development/regions.md#forks). */
+/** Reports the reachable peers that are on the other side of a forced removal (design/regions.md#forks). */
 
 import type { NodeStatus } from "../messages/nodes.js";
 import type { Problem } from "../messages/postgres_facts.js";

@@ -170,7 +170,7 @@ function newPeer(ctx: StepContext, id: NodeId): Peer {
 }
 
 /**
- * Records each other node's last relocation (docs/development/rejoining.md#copied-nodes). Members persist it, because a
+ * Records each other node's last relocation (design/rejoining.md#copied-nodes). Members persist it, because a
  * stale instance may appear after they restart and while the current one is unreachable. They also propagate it,
  * because a node may reach only one of the instances.
  */

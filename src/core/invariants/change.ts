@@ -8,11 +8,11 @@ import { requiredSyncStandbyNames } from "../view/leadership.js";
 import { awaitsProposal } from "../view/ruleset_record.js";
 
 /**
- * Asserts the part of I7 that a leader can observe (docs/development/invariants.md#i7): a ruleset is decided only under
+ * Asserts the part of I7 that a leader can observe (design/invariants.md#i7): a ruleset is decided only under
  * itself and every ruleset in effect before it, and those stay in effect until then.
  */
 export function checkChange(before: Leading | null, after: Leading, self: NodeId): void {
-  // I8: until then, an earlier leader may hold a lease under the old rulesets (docs/development/invariants.md#h13).
+  // I8: until then, an earlier leader may hold a lease under the old rulesets (design/invariants.md#h13).
   const untouched = after.decidedMarker === "none" && after.change === null && !after.voidWritten;
   assert(
     after.stage === "established" || untouched,

@@ -7,7 +7,7 @@ import { checkChange } from "./change.js";
 
 /**
  * Asserts the locally observable parts of the invariants after every step, also in production
- * (docs/development/invariants.md#invariants). A failing step has no effect. If a remote message caused it, the message
+ * (design/invariants.md#invariants). A failing step has no effect. If a remote message caused it, the message
  * is dropped. Otherwise the sidecar fences PostgreSQL and exits: the cluster loses a node rather than a commit.
  */
 export function checkInvariants(before: State, after: State): void {

@@ -1,6 +1,6 @@
 /**
  * The first checkpoint after a promotion is paced, and can take long. The leader forces it only for a node that
- * needs it, because commits wait behind its writes on a slow disk (docs/development/promotion.md#promotion).
+ * needs it, because commits wait behind its writes on a slow disk (design/promotion.md#promotion).
  */
 
 import type { NodeStatus } from "../messages/nodes.js";

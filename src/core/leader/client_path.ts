@@ -1,6 +1,6 @@
 /**
  * A leader that new clients cannot use switches over to a node that they can use:
- * docs/development/detection.md#client-path-probes
+ * design/detection.md#client-path-probes
  *
  * Example: n2 and n3 cannot log in to leader n1. n1 can log in to n2, and n2 finds its own files intact, so n2 takes
  * over. If only n3 had failed, the fault might be n3's, and n1 would stay.

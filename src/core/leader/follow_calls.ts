@@ -32,7 +32,7 @@ export function sendFollow(ctx: StepContext, urgently: boolean): void {
     if (!due || (!urgently && isFollowing(ctx, leading, id))) continue;
     const incarnation = servedIncarnation(leading, id);
     // A wiped node must not stream under its old name, which would count toward the quorum
-    // (docs/development/invariants.md#h8).
+    // (design/invariants.md#h8).
     if (incarnation === undefined || (peer?.status != null && peer.status.incarnation !== incarnation)) continue;
     if (!urgently && peer?.connected !== true) continue;
     if (peer?.status != null && peer.status.promise > leading.term) continue;

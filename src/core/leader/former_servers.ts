@@ -1,6 +1,6 @@
 /**
  * A standby outlives its sidecar, and may still be streaming when its node returns in another location or as a new
- * incarnation (docs/development/rejoining.md#copied-nodes). The leader disconnects it, and reports its address.
+ * incarnation (design/rejoining.md#copied-nodes). The leader disconnects it, and reports its address.
  */
 
 import { lookUp, withEntry } from "../lookup.js";

@@ -164,7 +164,7 @@ function revertExternalSyncStandbyNames(ctx: StepContext, actual: string | null)
     term: Number(leading.term),
     shown: actual,
   });
-  // After an empty value, PostgreSQL enforces a new one late (docs/development/postgres.md#trap-16). Only a new term is
+  // After an empty value, PostgreSQL enforces a new one late (design/postgres.md#trap-16). Only a new term is
   // safe.
   if (actual === "")
     return stepDownGracefully(
@@ -237,7 +237,7 @@ export function advanceLeader(ctx: StepContext): void {
     leading.decidedMarker === decidedMarker &&
     leading.quorumLsn >= decidedMarker
   ) {
-    // Only a durable marker ends the older rulesets (docs/development/membership.md#the-decided-mark).
+    // Only a durable marker ends the older rulesets (design/membership.md#the-decided-mark).
     updateLeading(ctx, { decidedMarker: "durable", effectiveRulesets: [leading.ruleset] });
     ctx.logEvent(
       "info",
@@ -299,7 +299,7 @@ function nextRecord(ctx: StepContext, leading: Leading): RulesetRecord {
 
 /**
  * Only an established leader voids: until then, an earlier leader may hold a lease under the old rulesets
- * (docs/development/invariants.md#h13).
+ * (design/invariants.md#h13).
  */
 function isVoidDue(leading: Leading): boolean {
   return leading.stage === "established" && leading.request.voids !== null && !leading.voidWritten;

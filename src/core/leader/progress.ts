@@ -308,7 +308,7 @@ function successorWithout(ctx: StepContext, leading: Leading, isUnhealthy: boole
   return { successor, waitsForDisks: successor === null && waitsForDisks };
 }
 
-/** Tracks for how long each health probe has failed: docs/development/detection.md#health-probes. */
+/** Tracks for how long each health probe has failed: design/detection.md#health-probes. */
 export function onProbed(ctx: StepContext, { probe, result }: ProbeReport): void {
   const before = ctx.volatile.progress.probes[probe];
   if (result.kind === "ok") {

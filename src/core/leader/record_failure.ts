@@ -1,6 +1,6 @@
 /**
  * A leader that cannot write its ruleset records keeps its term and retries:
- * docs/development/elections.md#a-leader-that-cannot-write
+ * design/elections.md#a-leader-that-cannot-write
  *
  * Example: PostgreSQL has run out of transaction IDs, and would refuse the proposal on every node. The leader is
  * established once a quorum has the WAL record of its promotion, so that clients can read and a DBA can run VACUUM.

@@ -1,6 +1,6 @@
 /**
  * Assigns one relay in each remote region to the nodes whose copies cannot count under this leader
- * (docs/development/regions.md#relays). No decision depends on an assignment: only direct connections count.
+ * (design/regions.md#relays). No decision depends on an assignment: only direct connections count.
  */
 
 import { lookUp } from "../lookup.js";

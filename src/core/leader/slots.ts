@@ -2,7 +2,7 @@
  * Tracks which incarnation may stream under each name in this term, and manages the replication slots.
  *
  * PostgreSQL counts standbys by their names in `synchronous_standby_names`. A wiped node therefore gets its old name
- * only once the setting no longer counts that name (docs/development/invariants.md#h8), and a node may connect only once
+ * only once the setting no longer counts that name (design/invariants.md#h8), and a node may connect only once
  * it has its own slot.
  */
 

@@ -1,5 +1,5 @@
 /**
- * A leader without a lease serves nothing, but keeps its processes and its term (docs/development/leases.md#suspension).
+ * A leader without a lease serves nothing, but keeps its processes and its term (design/leases.md#suspension).
  * This file decides when that begins and ends. The fencing watchdog stops and continues the processes.
  *
  * Continuing needs no rule beyond that of the lease: every election includes one of the grantors, and a node that has

@@ -1,4 +1,4 @@
-/** What nodes exchange about their disruptive actions: docs/development/detection.md#backoff-of-automatic-actions */
+/** What nodes exchange about their disruptive actions: design/detection.md#backoff-of-automatic-actions */
 
 import type { NodeId } from "../ruleset/ruleset.js";
 

@@ -1,4 +1,4 @@
-/** What the core and the failsafe process exchange: docs/development/leases.md#replication-lease */
+/** What the core and the failsafe process exchange: design/leases.md#replication-lease */
 
 import type { SlotOwner } from "../ruleset/slot_owner.js";
 import type { Term } from "../wal/position.js";

@@ -1,4 +1,4 @@
-/** What the nodes exchange and store about the two sides of a forced removal (docs/development/regions.md#forks). */
+/** What the nodes exchange and store about the two sides of a forced removal (design/regions.md#forks). */
 
 import type { NodeIdentity } from "../ruleset/ruleset.js";
 import type { Position, Term } from "../wal/position.js";

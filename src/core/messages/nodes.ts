@@ -89,7 +89,7 @@ export interface PeerRecord extends PromiseRecord {
 
 /**
  * A relocation: the node's state file is in a new location, or back in an earlier one. Of two instances, the one with
- * the higher number is the node (docs/development/rejoining.md#copied-nodes). The promise is made only for the
+ * the higher number is the node (design/rejoining.md#copied-nodes). The promise is made only for the
  * relocation: from it, sidecars that do not track relocations detect that the other instance has lost a promise.
  */
 export interface Relocation extends PromiseRecord {
@@ -117,7 +117,7 @@ export interface RecruitRequest {
    */
   readonly adopts?: string;
   /**
-   * Whether the receiver may reply before it has replayed its WAL (docs/development/elections.md#replay-lag). Absent if
+   * Whether the receiver may reply before it has replayed its WAL (design/elections.md#replay-lag). Absent if
    * the coordinator runs an earlier version, which also ignores `partialRecord`.
    */
   readonly acceptsUnreplayed?: boolean;
@@ -142,7 +142,7 @@ export interface WalEvidence {
 }
 
 /**
- * The reply of a node that has promised the term, with its final position (docs/development/elections.md#recruitment).
+ * The reply of a node that has promised the term, with its final position (design/elections.md#recruitment).
  */
 export interface RecruitReply extends RegionEvidence, WalEvidence {
   readonly position: Position;
@@ -247,7 +247,7 @@ export interface FollowRequest {
   readonly leaderIncarnation: Incarnation;
   /**
    * The receiver's incarnation in the ruleset. A wiped node has a different one, and refuses
-   * (docs/development/invariants.md#h8).
+   * (design/invariants.md#h8).
    */
   readonly memberIncarnation: Incarnation;
   /** Null until the leader has left recovery. */
@@ -283,7 +283,7 @@ export interface NodeStatus extends Findings, RelayStatus, RegionEvidence, WalEv
   readonly established: boolean;
   /**
    * Leader only: it has checkpointed in its term. Until then `pg_rewind` has no effect
-   * (docs/development/postgres.md#trap-8).
+   * (design/postgres.md#trap-8).
    */
   readonly checkpointed: boolean;
   /** This node waits for `checkpointed` in order to rewind. Absent before 0.6.0. */
@@ -386,7 +386,7 @@ export interface NodeStatus extends Findings, RelayStatus, RegionEvidence, WalEv
   /** Standby only, for health checks and display: no election can lose what it shows to clients. */
   readonly durableReads?: boolean;
   /**
-   * A health probe of this node's server fails or hangs, however briefly (docs/development/detection.md#health-probes).
+   * A health probe of this node's server fails or hangs, however briefly (design/detection.md#health-probes).
    */
   readonly cannotConnect?: boolean;
   readonly cannotFlush?: boolean;

@@ -78,7 +78,7 @@ export type PostgresAction =
       readonly begins: Lsn | null;
       /**
        * The interim receiver streams from this position until a walreceiver can take over
-       * (docs/development/elections.md#replay-lag).
+       * (design/elections.md#replay-lag).
        */
       readonly interimFrom?: Position;
       /** The interim receiver reads from the WAL archive what the leader has removed. */
@@ -140,7 +140,7 @@ export type PostgresAction =
   | { readonly kind: "restart_primary"; readonly syncStandbyNames: string; readonly deadlineMs: number }
   /**
    * Apply `synchronous_standby_names` on a running primary, and wait until every walsender has loaded it
-   * (docs/development/postgres.md#trap-15).
+   * (design/postgres.md#trap-15).
    */
   | { readonly kind: "set_names"; readonly syncStandbyNames: string }
   /**
@@ -195,7 +195,7 @@ export type PostgresAction =
     }
   /**
    * Write a small WAL record. After a follower reconnects, commits may block until one is written
-   * (docs/development/postgres.md#trap-13).
+   * (design/postgres.md#trap-13).
    */
   | { readonly kind: "write_wal_heartbeat" }
   /** Run a checkpoint, or a restartpoint on a standby. Reports `checkpointed` on success, and nothing on failure. */
@@ -276,7 +276,7 @@ export type ServerReport =
       readonly clientAccess: "open" | "closed";
       /**
        * A partial record follows the position, and its remainder would be in a later segment. PostgreSQL requests that
-       * segment from every leader (docs/development/elections.md#partial-wal-records).
+       * segment from every leader (design/elections.md#partial-wal-records).
        */
       readonly partialRecord?: true;
       /** The walreceiver received some WAL beyond the position. PostgreSQL would forward it to cascading standbys. */

@@ -1,4 +1,4 @@
-/** Health probes of the local PostgreSQL server: docs/development/detection.md#health-probes */
+/** Health probes of the local PostgreSQL server: design/detection.md#health-probes */
 
 import type { NodeId } from "../ruleset/ruleset.js";
 
@@ -44,7 +44,7 @@ export const PROBE_PENDING_MS = 500;
 export const FLUSH_GRACE_MS = 250;
 
 /**
- * A node's probes along a client's path: docs/development/detection.md#client-path-probes. An entry for another node
+ * A node's probes along a client's path: design/detection.md#client-path-probes. An entry for another node
  * is about a login over TCP, and one for the node itself about its data disk, tablespaces and session libraries.
  */
 export interface ClientPaths {

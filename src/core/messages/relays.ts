@@ -1,4 +1,4 @@
-/** Status fields and actions for relays (docs/development/regions.md#relays). */
+/** Status fields and actions for relays (design/regions.md#relays). */
 
 import type { NodeId } from "../ruleset/ruleset.js";
 import type { Term } from "../wal/position.js";

@@ -1,6 +1,6 @@
 /**
  * What a node's replication port offers, as its own sidecar observed in a TLS handshake:
- * docs/development/replication.md#replication-tls
+ * design/replication.md#replication-tls
  *
  * - `unknown`: the server has not run since the sidecar started.
  * - `off`: no TLS.

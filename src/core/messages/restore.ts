@@ -1,6 +1,6 @@
 /**
  * Replacing the cluster's state with a directory of one node: `quorate restore --commit` and `--undo`
- * (docs/development/bootstrap.md#restores).
+ * (design/bootstrap.md#restores).
  */
 
 import type { NodeId, RulesetRecord } from "../ruleset/ruleset.js";

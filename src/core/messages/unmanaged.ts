@@ -1,6 +1,6 @@
 /**
  * What a sidecar reports about an unmanaged PostgreSQL server
- * (docs/development/bootstrap.md#bootstrap-from-existing-data).
+ * (design/bootstrap.md#bootstrap-from-existing-data).
  */
 
 import type { NodeId } from "../ruleset/ruleset.js";

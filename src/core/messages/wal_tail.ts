@@ -1,4 +1,4 @@
-/** The truncation of a former primary's WAL (docs/development/rejoining.md#wal-truncation). */
+/** The truncation of a former primary's WAL (design/rejoining.md#wal-truncation). */
 
 import type { RulesetRecord } from "../ruleset/ruleset.js";
 import type { Position } from "../wal/position.js";

@@ -1,4 +1,4 @@
-/** A step whose duration depends on the data or the host: docs/development/detection.md#slow-work */
+/** A step whose duration depends on the data or the host: design/detection.md#slow-work */
 export interface WorkStatus {
   /** For display, such as `promotion`. */
   readonly step: string;

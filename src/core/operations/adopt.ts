@@ -1,6 +1,6 @@
 /**
  * Adopts an existing PostgreSQL installation: its primary becomes the first leader, with all its data
- * (docs/development/bootstrap.md#bootstrap-from-existing-data).
+ * (design/bootstrap.md#bootstrap-from-existing-data).
  *
  * All preconditions are checked, and all blockers reported together, before any server is touched. This node then
  * coordinates an ordinary bootstrap election.

@@ -97,7 +97,7 @@ export function resolveForceRemoval(ctx: StepContext, request: ForceRemoveReques
   };
 }
 
-/** Avoids the timeline numbers of the removed side (docs/development/regions.md#forks). */
+/** Avoids the timeline numbers of the removed side (design/regions.md#forks). */
 function minTermOf(ctx: StepContext, { nodes, archivedTimeline = TERM_NONE }: ForceRemoveRequest): Term {
   const next = nextTerm(ctx);
   const members = effectiveRulesetsOf(ctx.postgres.rulesets)?.newest.members ?? [];

@@ -1,6 +1,6 @@
 /**
  * Restarts the leader's PostgreSQL as a primary, in the same term, to lower `max_connections` or a related parameter
- * (docs/development/requests.md#lowering-parameters), to keep slots and unlogged rows, or because there is no other member.
+ * (design/requests.md#lowering-parameters), to keep slots and unlogged rows, or because there is no other member.
  *
  * The leader keeps its lease meanwhile. Any failure after clients were rejected ends the term, and the next start is a
  * standby start with whatever values pg_control has by then.
@@ -86,7 +86,7 @@ export function advancePrimaryRestart(ctx: StepContext, restart: RestartOperatio
   const overdueMs = overdueAtMs(ctx.state(), { sinceMs: 0, nodes: [ctx.self] });
   if (ctx.nowMs >= Math.max(restart.untilMs, overdueMs)) return abandon(ctx, restart, "it has stopped advancing");
   // The restart has made every commit in the WAL visible, also those that were still waiting
-  // (docs/development/postgres.md#trap-14).
+  // (design/postgres.md#trap-14).
   if (restart.stage === "restarting" && outcome !== undefined && leading.quorumLsn >= outcome.flushLsn)
     ctx.set({ restart: { ...restart, stage: "reopening" } });
 }

@@ -1,6 +1,6 @@
 /**
  * The operator's request to replace the cluster's state: its preconditions, the election that follows it, and its
- * result (docs/development/bootstrap.md#restores). `coordinator/restoring.ts` performs the stages in between.
+ * result (design/bootstrap.md#restores). `coordinator/restoring.ts` performs the stages in between.
  */
 
 import { TERM_REAL_MAX } from "../limits.js";

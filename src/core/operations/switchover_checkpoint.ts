@@ -1,7 +1,7 @@
 /**
  * A former primary replays all WAL since its last checkpoint, so a requested switchover begins with one, while clients
  * are still served. Nothing depends on it. It may take as long as the request has left, and that time is added to the
- * deadline: docs/development/requests.md#switchover
+ * deadline: design/requests.md#switchover
  */
 
 import type { OpId } from "../messages/postgres.js";

@@ -1,5 +1,5 @@
 /**
- * The one decision of a major upgrade (docs/development/upgrade.md#the-decision). It is a single instance of Paxos among
+ * The one decision of a major upgrade (design/upgrade.md#the-decision). It is a single instance of Paxos among
  * the members, so that the loss of the coordinator blocks no node.
  */
 

@@ -1,4 +1,4 @@
-/** Which node can fetch which WAL in an election (docs/development/elections.md#candidate-selection). */
+/** Which node can fetch which WAL in an election (design/elections.md#candidate-selection). */
 
 import { PARTITION_HINT } from "../hints.js";
 import type { Blocked } from "../messages/nodes.js";

@@ -1,5 +1,5 @@
 /**
- * Refuses an election below a position that is known to be committed (docs/development/rejoining.md#lost-wal). With
+ * Refuses an election below a position that is known to be committed (design/rejoining.md#lost-wal). With
  * intact nodes this never applies, because every sufficient recruitment includes a node that has that position.
  *
  * Example: n1 and n2 have flushed 2:0/90. n3 lags at 2:0/40, but has received n1's quorum LSN. n2 is reverted to a

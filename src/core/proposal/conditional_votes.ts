@@ -1,5 +1,5 @@
 /**
- * When an election may count a node that runs on a copy of its `data_dir` (docs/development/rejoining.md#conditional-votes).
+ * When an election may count a node that runs on a copy of its `data_dir` (design/rejoining.md#conditional-votes).
  *
  * Example: leader n1 has committed x with the former server of n2, after n2 was copied. The copy and n3 are a majority,
  * but lack x. They wait for n1.

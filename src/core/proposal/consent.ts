@@ -1,4 +1,4 @@
-/** An election that only a node with another sort order could win: docs/development/elections.md#sort-order */
+/** An election that only a node with another sort order could win: design/elections.md#sort-order */
 
 import type { Blocked } from "../messages/nodes.js";
 import type { NodeId } from "../ruleset/ruleset.js";

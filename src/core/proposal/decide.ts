@@ -1,6 +1,6 @@
 /**
  * Computes a safe proposal from the nodes' replies, or the reason why there is none
- * (docs/development/elections.md#sufficient-recruitments). The pre-vote passes statuses and the election passes promises
+ * (design/elections.md#sufficient-recruitments). The pre-vote passes statuses and the election passes promises
  * to the same function, so the two cannot disagree.
  *
  * Example: n1, n2 and n3 use `majority`, and leader n1 has failed. n2 replies with 2:0/50 and n3 with 2:0/40. n1 cannot
@@ -81,7 +81,7 @@ export function decide(
 }
 
 /**
- * The replies of rewinding members (docs/development/rejoining.md#votes-during-a-rewind). Being empty, they are neither
+ * The replies of rewinding members (design/rejoining.md#votes-during-a-rewind). Being empty, they are neither
  * candidate nor source, and prove no ruleset void.
  */
 export function positionOnlyVotes(answers: readonly NodeReply[]): (NodeReply & { readonly rewindsFrom: Position })[] {
@@ -186,7 +186,7 @@ export function chooseCandidate(
 
 /**
  * The rulesets of replies with equal positions. They are provisional if no reply has replayed that position
- * (docs/development/elections.md#replay-lag).
+ * (design/elections.md#replay-lag).
  */
 export function rulesetsOfReplies(equal: readonly NodeReply[]): EffectiveRulesets | undefined {
   return effectiveRulesetsOf((equal.find(isReplayed) ?? equal[0])?.rulesets ?? []);
@@ -213,13 +213,13 @@ function mayLead(ruleset: Ruleset, answer: NodeReply): boolean {
 
 /**
  * A wiped node that returned under its old name does not count in rulesets that list its old incarnation
- * (docs/development/invariants.md#h8).
+ * (design/invariants.md#h8).
  */
 function sufficesByIncarnation(rules: EffectiveRulesets, recruited: readonly NodeReply[], candidate: NodeId): boolean {
   return rules.all.every((ruleset) => {
     const known = membersAmong(ruleset, recruited);
     // A candidate that is not a member of this ruleset needs the quorum of some eligible member
-    // (docs/development/invariants.md#h5). If the ruleset lists another incarnation of the candidate, its reply must not
+    // (design/invariants.md#h5). If the ruleset lists another incarnation of the candidate, its reply must not
     // count.
     const withCandidate = memberOf(ruleset, candidate) === undefined ? new Set([...known, candidate]) : known;
     return revokes(ruleset, known) && meetsCandidacy(ruleset, withCandidate, candidate);
@@ -292,7 +292,7 @@ function missingNodeSets(rules: EffectiveRulesets, known: ReadonlySet<NodeId>): 
 }
 
 /**
- * Bootstrap requires all nodes, with the same initial ruleset (docs/development/invariants.md#h9). Either all are empty,
+ * Bootstrap requires all nodes, with the same initial ruleset (design/invariants.md#h9). Either all are empty,
  * or the node with the newest adopted data leads, because only that node has every acknowledged commit.
  */
 function decideBootstrap(

@@ -1,5 +1,5 @@
 /**
- * The proposal for a forced removal (docs/development/membership.md#force-removing-lost-nodes). It is made only if no
+ * The proposal for a forced removal (design/membership.md#force-removing-lost-nodes). It is made only if no
  * ordinary proposal exists.
  *
  * The recruitment must contain every remaining member of every ruleset in effect. It thus intersects every other

@@ -1,7 +1,7 @@
 /**
  * Proves that a stopped node has every acknowledged commit, so that it can continue as a standalone primary.
  *
- * The proof is that of an election (docs/development/elections.md#sufficient-recruitments): the node led the highest
+ * The proof is that of an election (design/elections.md#sufficient-recruitments): the node led the highest
  * term that any reachable node has promised, and the unreachable nodes are too few to have acknowledged a commit on
  * their own.
  */

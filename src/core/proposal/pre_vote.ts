@@ -1,5 +1,5 @@
 /**
- * The pre-vote (docs/development/elections.md#pre-vote): predicts the replies to a recruitment from statuses, and ranks
+ * The pre-vote (design/elections.md#pre-vote): predicts the replies to a recruitment from statuses, and ranks
  * the coordinators.
  */
 

@@ -1,6 +1,6 @@
 /**
  * Predicts whether an election needs the crash recovery that a former primary has deferred
- * (docs/development/rejoining.md#deferred-recovery). A wrong prediction costs time or a clone, provided that
+ * (design/rejoining.md#deferred-recovery). A wrong prediction costs time or a clone, provided that
  * a later leader's data remains to be cloned.
  */
 

@@ -1,6 +1,6 @@
 /**
  * Blocks the election of a region that may have been force-removed while it was down
- * (docs/development/regions.md#restarted-regions).
+ * (design/regions.md#restarted-regions).
  *
  * Example: n1 to n3 in the east are sufficient for an election. They lose power, and an operator promotes n4 in the
  * west. The east restarts behind a network partition. Nothing on its disks shows the removal, so it waits for the vote

@@ -1,5 +1,5 @@
 /**
- * Decides whether the nodes' replies permit a restore (docs/development/bootstrap.md#restores). As in an election, the
+ * Decides whether the nodes' replies permit a restore (design/bootstrap.md#restores). As in an election, the
  * same function evaluates the statuses first and the promises afterwards.
  */
 
@@ -74,7 +74,7 @@ function decideReplacement(all: readonly RestoreReply[], { self }: RestoreFacts)
 }
 
 /**
- * Like any bootstrap, it needs all configured nodes, all empty (docs/development/invariants.md#h9).
+ * Like any bootstrap, it needs all configured nodes, all empty (design/invariants.md#h9).
  *
  * Example: n1 and n2 have new disks, and n3 is unreachable. n3 may have commits that the archive lacks, so the two must
  * not start a cluster from the backup, although they are a majority.

@@ -7,7 +7,7 @@ import { TERM_NONE } from "../wal/position.js";
 
 /**
  * The rulesets without the undecided ones in the newest WAL, if the recruitment proves those void
- * (docs/development/membership.md#voiding-a-change). It does so if it contains the writer of each, and each writer's WAL
+ * (design/membership.md#voiding-a-change). It does so if it contains the writer of each, and each writer's WAL
  * has the proposal without a decided marker. A leader leaves the old ruleset only after writing the marker, which
  * reaches its own WAL first. So no writer has left the old ruleset, and once recruited none will. Null if nothing is
  * undecided, a writer is missing, or a writer has the marker or may have discarded it.

@@ -1,4 +1,4 @@
-/** When a node with blocked hot standby sends its WAL to a candidate: docs/development/elections.md#nodes-without-sql */
+/** When a node with blocked hot standby sends its WAL to a candidate: design/elections.md#nodes-without-sql */
 
 import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
 import { memberOf } from "../ruleset/ruleset.js";

@@ -3,7 +3,7 @@ import { satisfied } from "./policy.js";
 
 /**
  * How many pairs of an eligible leader and a standby are a quorum, which makes that standby's reads durable
- * (docs/development/leases.md#reads-on-standbys).
+ * (design/leases.md#reads-on-standbys).
  */
 export function durableStandbyReads(ruleset: Ruleset): "all" | "some" | "none" {
   const dataNodes = ruleset.members.filter(({ witness }) => witness !== true);

@@ -192,7 +192,7 @@ export function implies(
 
 /**
  * The standby name for the self-ack of a leader that is the only remaining member. Its sidecar streams under this name,
- * because the setting must never be empty (docs/development/promotion.md#single-remaining-member). It is not a valid
+ * because the setting must never be empty (design/promotion.md#single-remaining-member). It is not a valid
  * node name.
  */
 export function selfAckName(leader: NodeId): NodeId {

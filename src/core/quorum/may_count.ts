@@ -11,7 +11,7 @@ export function mayCount(ruleset: Ruleset, leaderId: NodeId, id: NodeId): boolea
   const member = memberOf(ruleset, id);
   if (member === undefined) return false;
   const leader = memberOf(ruleset, leaderId);
-  // Such a leader needs the quorum of any eligible member (docs/development/invariants.md#h5).
+  // Such a leader needs the quorum of any eligible member (design/invariants.md#h5).
   if (leader?.eligible !== true) return true;
   const rule = ruleFor(ruleset.policy, leaderId);
   return rule === null || isSelected(rule, member, leader);

@@ -6,14 +6,14 @@ import { LSN_ZERO, type Lsn } from "../wal/lsn.js";
 
 /**
  * The only definition of durability: whether copies on `holders` are sufficient under this leader. Commits, the quorum
- * LSN, elections and leases all derive from it (docs/development/invariants.md#i6). It is monotone: a superset of a
+ * LSN, elections and leases all derive from it (design/invariants.md#i6). It is monotone: a superset of a
  * quorum is a quorum.
  */
 export function satisfied(ruleset: Ruleset, leader: NodeId, holders: ReadonlySet<NodeId>): boolean {
   const member = memberOf(ruleset, leader);
   if (member?.eligible) return holders.has(leader) && hasQuorum(ruleset, member, holders);
   // A leader that is not an eligible member (it is being removed, or the ruleset is its predecessor's) needs the quorum
-  // of some eligible member, and its own copy does not count (docs/development/invariants.md#h5). Otherwise n1, outside
+  // of some eligible member, and its own copy does not count (design/invariants.md#h5). Otherwise n1, outside
   // {n2, n3, n4}, could commit with n2 while n3 and n4 elect a successor.
   const others = new Set([...holders].filter((id) => id !== leader));
   return ruleset.members.some((m) => m.eligible && others.has(m.id) && hasQuorum(ruleset, m, others));

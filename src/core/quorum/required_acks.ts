@@ -35,7 +35,7 @@ export function requiredAcks(
     rulesets.map((ruleset) => {
       const member = memberOf(ruleset, leader);
       if (member?.eligible) return rulesetBounds(ruleset, member, remaining, acked);
-      // The ineligible leader's own ack does not count (docs/development/invariants.md#h5).
+      // The ineligible leader's own ack does not count (design/invariants.md#h5).
       return boundsForAnyLeader(remaining, acked, (id, rest, others) => {
         const other = memberOf(ruleset, id);
         return other?.eligible ? rulesetBounds(ruleset, other, rest, others) : unsatisfiable(rest);

@@ -1,4 +1,4 @@
-/** Whether a recruitment is sufficient for an election (docs/development/elections.md#sufficient-recruitments). */
+/** Whether a recruitment is sufficient for an election (design/elections.md#sufficient-recruitments). */
 
 import type { NodeId, Ruleset } from "../ruleset/ruleset.js";
 import { equivalenceClasses, findExtremalSets } from "./equivalence_classes.js";
@@ -38,7 +38,7 @@ export function meetsCandidacy(ruleset: Ruleset, recruited: ReadonlySet<NodeId>,
 
 /**
  * Whether a recruitment allows promoting `candidate`: revocation and candidacy hold under *each* ruleset in effect.
- * Checking only the newest is not enough (docs/development/invariants.md#h1).
+ * Checking only the newest is not enough (design/invariants.md#h1).
  */
 export function suffices(rulesets: readonly Ruleset[], recruited: ReadonlySet<NodeId>, candidate: NodeId): boolean {
   return rulesets.every((ruleset) => revokes(ruleset, recruited) && meetsCandidacy(ruleset, recruited, candidate));

@@ -1,4 +1,4 @@
-/** Formats and parses `synchronous_standby_names` (docs/development/commits.md#commits). */
+/** Formats and parses `synchronous_standby_names` (design/commits.md#commits). */
 
 import type { NodeId } from "../ruleset/ruleset.js";
 import type { Term } from "../wal/position.js";
@@ -6,7 +6,7 @@ import type { SyncStandbyRule } from "./enforcement.js";
 
 /**
  * The application name of a follower in this term. It includes the term, so that a connection from another term never
- * counts (docs/development/postgres.md#trap-1).
+ * counts (design/postgres.md#trap-1).
  */
 export function followerName(id: NodeId, term: Term): string {
   return `${id}@${term}`;

@@ -1,4 +1,4 @@
-/** Decides whether a copy of the data or a backup may be deleted (docs/development/bootstrap.md#deleting-data). */
+/** Decides whether a copy of the data or a backup may be deleted (design/bootstrap.md#deleting-data). */
 
 import type { Blocked } from "../messages/nodes.js";
 import { satisfiedAll } from "../quorum/policy.js";

@@ -1,6 +1,6 @@
 /**
  * Derives from a node's ruleset records which rulesets a recruitment and a leader must satisfy
- * (docs/development/invariants.md#h2).
+ * (design/invariants.md#h2).
  */
 
 import { assert } from "../assert.js";
@@ -45,7 +45,7 @@ const effectiveCache = new WeakMap<readonly RulesetRecord[], { readonly effectiv
 
 /**
  * Evaluates ruleset records, oldest first. The first ruleset counts as decided
- * (docs/development/bootstrap.md#bootstrap). Returns undefined if there is no ruleset, in which case the data counts as
+ * (design/bootstrap.md#bootstrap). Returns undefined if there is no ruleset, in which case the data counts as
  * empty.
  *
  * For example, after (2, 0) decided, (2, 1) proposed and (3, 0) proposed, all three apply. The decided marker of (3, 0)

@@ -1,5 +1,5 @@
 /**
- * The home region of a ruleset (docs/development/regions.md#home-region). Quorums and elections read only
+ * The home region of a ruleset (design/regions.md#home-region). Quorums and elections read only
  * `Member.eligible`, so every ruleset with a home region is built by `withHome`, which derives that field.
  */
 

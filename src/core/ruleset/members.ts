@@ -1,5 +1,5 @@
 /**
- * A wiped node that returns under its old name is a different node (docs/development/invariants.md#h8). The *live*
+ * A wiped node that returns under its old name is a different node (design/invariants.md#h8). The *live*
  * incarnation of a name is the one allowed to stream under it. Its acks never count in a ruleset that lists another
  * incarnation.
  */

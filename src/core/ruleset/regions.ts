@@ -1,4 +1,4 @@
-/** Regions are the values of the node label `region` (docs/development/regions.md#regions). */
+/** Regions are the values of the node label `region` (design/regions.md#regions). */
 
 import { lookUp } from "../lookup.js";
 import type { Member, Ruleset } from "./ruleset.js";

@@ -67,7 +67,7 @@ export interface RulesetRecord {
   readonly writtenBy: NodeId;
   /**
    * Set only on a proposal that force-removes members, and lists all nodes ever force-removed. Such a proposal counts
-   * as decided and supersedes all earlier rulesets (docs/development/membership.md#force-removing-lost-nodes).
+   * as decided and supersedes all earlier rulesets (design/membership.md#force-removing-lost-nodes).
    */
   readonly forceRemoved?: readonly NodeIdentity[];
 }

@@ -2,7 +2,7 @@ import type { NodeIdentity } from "./ruleset.js";
 
 /**
  * The instance of a node for which a replication slot exists. A relocated node has a slot of its own, because the server
- * in its former location may still be running (docs/development/rejoining.md#copied-nodes).
+ * in its former location may still be running (design/rejoining.md#copied-nodes).
  */
 export interface SlotOwner extends NodeIdentity {
   /** Identifies the relocation, and contains no space. Absent for the slot that the incarnation began with. */

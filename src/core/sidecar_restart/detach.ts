@@ -1,6 +1,6 @@
 /**
  * For a planned restart, the sidecar detaches and leaves PostgreSQL running
- * (docs/development/leases.md#sidecar-restarts).
+ * (design/leases.md#sidecar-restarts).
  *
  * A primary may serve only while its lease is valid, so the leader first requests a lease that covers the whole
  * restart. If too few nodes grant it, and the failsafe process cannot renew the lease either, the leader steps down so

@@ -27,7 +27,7 @@ function recordOfTerm(state: State, untilMs: number): RestartRecord | null {
   const { leading } = state.volatile;
   if (leading?.stage !== "established" || leading.decidedMarker !== "durable" || isSwitchingOver(state)) return null;
   // The next sidecar would mistake a wiped node for the member of the same name, and count it toward the quorum
-  // (docs/development/invariants.md#h8).
+  // (design/invariants.md#h8).
   if (!leading.ruleset.members.every((m) => lookUp(leading.liveIncarnations, m.id) === m.incarnation)) return null;
   return { term: leading.term, untilMs, settled: leading.number };
 }

@@ -1,6 +1,6 @@
 /**
  * A follower whose WAL the leader has removed first tries the WAL archive, and clones only if that does not help
- * (docs/development/rejoining.md#rejoining). The interim receiver fetches the WAL, so the rules for streaming apply.
+ * (design/rejoining.md#rejoining). The interim receiver fetches the WAL, so the rules for streaming apply.
  */
 
 import type { Following } from "../state/state.js";

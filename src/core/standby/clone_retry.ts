@@ -1,6 +1,6 @@
 /**
  * When a node clones again, after a clone has failed or has not kept it streaming
- * (docs/development/rejoining.md#repeated-clones). Each one may read all of the source's data, so the delay grows, up to
+ * (design/rejoining.md#repeated-clones). Each one may read all of the source's data, so the delay grows, up to
  * one limit that depends on how much the cluster needs the node.
  */
 

@@ -1,5 +1,5 @@
 /**
- * Chooses another way when clones keep failing (docs/development/rejoining.md#repeated-clones). Whatever its source, a
+ * Chooses another way when clones keep failing (design/rejoining.md#repeated-clones). Whatever its source, a
  * clone is validated before the swap.
  */
 

@@ -1,7 +1,7 @@
 /**
- * Handles a node whose PostgreSQL cannot start because its WAL is damaged (docs/development/rejoining.md#damaged-wal).
+ * Handles a node whose PostgreSQL cannot start because its WAL is damaged (design/rejoining.md#damaged-wal).
  *
- * Its old position is unknown, so no clone can be proven to cover it (docs/development/invariants.md#h7). The node does
+ * Its old position is unknown, so no clone can be proven to cover it (design/invariants.md#h7). The node does
  * not vote while its data is `wal_damaged`. It persists that it is a non-voter in the step that starts the swap, until
  * `regainVote`. Before the swap the state file does not change: if an operator restores the WAL, the next start
  * succeeds and the node votes again.

@@ -1,6 +1,6 @@
 /**
  * Keeps a former primary stopped until it has a later timeline history, or until an election needs it
- * (docs/development/rejoining.md#deferred-recovery). Crash recovery would write its last records to the data files,
+ * (design/rejoining.md#deferred-recovery). Crash recovery would write its last records to the data files,
  * after which only a rewind or a clone could discard them.
  */
 

@@ -1,6 +1,6 @@
 /**
  * A delayed observer is never rewound or cloned automatically while it has usable data: both would apply the deletions
- * that it exists to survive (docs/development/promotion.md#delayed-observers).
+ * that it exists to survive (design/promotion.md#delayed-observers).
  */
 
 import type { Following } from "../state/state.js";

@@ -1,4 +1,4 @@
-/** Tracks the known positions, and compares this node's and its leader's WAL with them (docs/development/rejoining.md#lost-wal). */
+/** Tracks the known positions, and compares this node's and its leader's WAL with them (design/rejoining.md#lost-wal). */
 
 import { lookUp } from "../lookup.js";
 import type { ServerReport } from "../messages/postgres.js";

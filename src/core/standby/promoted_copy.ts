@@ -1,4 +1,4 @@
-/** Swaps in the directory that a restore has promoted (docs/development/bootstrap.md#restores). */
+/** Swaps in the directory that a restore has promoted (design/bootstrap.md#restores). */
 
 import type { CopyPromoted } from "../messages/restore.js";
 import { abandonRestore, enterStage } from "../operations/restore.js";

@@ -1,5 +1,5 @@
 /**
- * Keeps clones within a region (docs/development/regions.md#clones-within-a-region). These choices affect only speed:
+ * Keeps clones within a region (design/regions.md#clones-within-a-region). These choices affect only speed:
  * whatever its source, a clone is validated before the swap.
  */
 

@@ -1,5 +1,5 @@
 /**
- * A follower's side of relaying (docs/development/regions.md#relays): forwarding WAL to the nodes that the leader has
+ * A follower's side of relaying (design/regions.md#relays): forwarding WAL to the nodes that the leader has
  * assigned, and changing between the leader and a relay.
  */
 

@@ -1,6 +1,6 @@
 /**
  * Chooses how a diverged node rejoins: by a clone beside its data, or by a rewind in place
- * (docs/development/rejoining.md#rejoining).
+ * (design/rejoining.md#rejoining).
  *
  * A node can still become leader during a clone, so it clones if that is quick, if it may be needed, or in case of
  * doubt. A rewind destroys its WAL, so it first persists its position, and votes with that alone until it has data again.
@@ -221,7 +221,7 @@ export function onRewound(ctx: StepContext): void {
 
 /**
  * Ends the position-only vote, before this node can acknowledge anything. Data that covers the old position has a full
- * vote, like a clone (docs/development/invariants.md#h7).
+ * vote, like a clone (design/invariants.md#h7).
  */
 export function endPositionOnlyVote(ctx: StepContext, position: Position): void {
   const { rewindsFrom } = ctx.durable;

@@ -1,6 +1,6 @@
 /**
  * Decides whether this node sorts an index differently from the last leader, whose order the indexes have:
- * docs/development/elections.md#sort-order
+ * design/elections.md#sort-order
  */
 
 import type { NodeStatus } from "../messages/nodes.js";

@@ -302,7 +302,7 @@ function connectAhead(ctx: StepContext, following: Following): void {
 }
 
 /**
- * Whether a walreceiver could not stream now (docs/development/elections.md#replay-lag). PostgreSQL starts none before
+ * Whether a walreceiver could not stream now (design/elections.md#replay-lag). PostgreSQL starts none before
  * replay ends, and requests the rest of a partial record, which only a leader still on that timeline has.
  */
 function needsInterimReceiver({ replayLsn, partialRecord, position }: FinalPosition, { term }: Following): boolean {
@@ -389,7 +389,7 @@ function cloneOrSwap(ctx: StepContext, following: Following): void {
   const { rewindsFrom = POSITION_EMPTY } = ctx.durable;
   const old = postgres.data !== "present" ? rewindsFrom : (postgres.finalPosition?.position ?? null);
   // A clone replaces the data only if it is at or beyond the old position and contained in the leader's history
-  // (docs/development/invariants.md#h7).
+  // (design/invariants.md#h7).
   const isSafe =
     old !== null && comparePositions(ready.position, old) >= 0 && contains(following.ready.history, ready.position);
   if (

@@ -1,6 +1,6 @@
 /**
  * Builds a clone without a leader, from a backup, the WAL archive and a witness
- * (docs/development/elections.md#stranded-wal).
+ * (design/elections.md#stranded-wal).
  *
  * Example: n1 has replayed 2:0/60. n2 began timeline 3 at 2:0/50, committed up to 3:0/90 with witness n3, and was
  * destroyed. n1 restores a backup beside its data, brings it to 3:0/90, swaps it in, and can then be elected.
@@ -84,7 +84,7 @@ function needsRestore(ctx: StepContext, witness: NodeStatus, history: History): 
   return ctx.postgres.data !== "present" || !contains(history, own) || own.lsn < (witness.witness?.from ?? own.lsn);
 }
 
-/** The conditions of a truncation that do not concern the files, and docs/development/invariants.md#h7. */
+/** The conditions of a truncation that do not concern the files, and design/invariants.md#h7. */
 function mayReplace(ctx: StepContext, history: History, position: Position): boolean {
   const { hadData, adopting, discardedCommits, restoreTerm = TERM_NONE } = ctx.durable;
   const { data, known } = ctx.postgres;

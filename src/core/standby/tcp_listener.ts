@@ -1,5 +1,5 @@
 /**
- * Decides when a server that rejects clients runs without a TCP listener (docs/development/rejoining.md#tcp-listener).
+ * Decides when a server that rejects clients runs without a TCP listener (design/rejoining.md#tcp-listener).
  * A multi-host driver tries its next host after a refused connection, but stops at a rejection by pg_hba.conf.
  *
  * Example: n1 is cut off from n2 and n3, which elect n2. If n1 kept listening, libpq with `host=n1,n2,n3` would not

@@ -1,6 +1,6 @@
 /**
  * Discards the WAL that a former primary wrote after its successor's branch point
- * (docs/development/rejoining.md#wal-truncation).
+ * (design/rejoining.md#wal-truncation).
  *
  * Example: n1 crashed at 2:0/60, and timeline 3 begins at 2:0/50. If the records in between have reached no data file,
  * n1 without them is a server that crashed at 2:0/50, and can stream from any node on timeline 3.

@@ -32,7 +32,7 @@ export interface RequestedMember {
 }
 
 /**
- * A ruleset change in progress (docs/development/membership.md#ruleset-changes). Its stages are:
+ * A ruleset change in progress (design/membership.md#ruleset-changes). Its stages are:
  *
  * - waiting: until the new quorum is connected and has caught up.
  * - joining: the leader sets `synchronous_standby_names` to imply the old and the new ruleset.

@@ -28,12 +28,12 @@ export interface Durable {
   readonly nonVoter: boolean;
   /**
    * The position at which this node began a rewind as a voter. It has acknowledged nothing since, so it still votes
-   * with this position, although `nonVoter` is set (docs/development/rejoining.md#votes-during-a-rewind).
+   * with this position, although `nonVoter` is set (design/rejoining.md#votes-during-a-rewind).
    */
   readonly rewindsFrom?: Position | undefined;
   /**
    * This node runs on a copy of its `data_dir`, and may lack WAL that the original acknowledged. Set until it has caught
-   * up or is elected (docs/development/rejoining.md#conditional-votes).
+   * up or is elected (design/rejoining.md#conditional-votes).
    */
   readonly conditionalVote?: boolean | undefined;
   /** This node had flushed its WAL up to here, but could read less. Set until it has streamed that WAL again. */

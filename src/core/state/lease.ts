@@ -7,7 +7,7 @@ import { TERM_NONE } from "../wal/position.js";
 import type { Durable } from "./durable.js";
 
 /**
- * A node's lease state (docs/development/leases.md#leases), in ms of its own clock. A restarted sidecar has lost its
+ * A node's lease state (design/leases.md#leases), in ms of its own clock. A restarted sidecar has lost its
  * grants, and `restartedUntilMs` and `restartedTerm` are upper bounds for them.
  */
 export interface LeaseState {

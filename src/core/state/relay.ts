@@ -1,7 +1,7 @@
 import type { NodeId } from "../ruleset/ruleset.js";
 import type { Lsn } from "../wal/lsn.js";
 
-/** This node's part in relaying WAL (docs/development/regions.md#relays). */
+/** This node's part in relaying WAL (design/regions.md#relays). */
 export interface RelayState {
   /** The nodes that have a relay slot here, sorted. Null until the slots of an earlier sidecar were reconciled. */
   readonly served: readonly NodeId[] | null;

@@ -1,6 +1,6 @@
 /**
  * A replication slot that a follower maintains for another member in case it is elected
- * (docs/development/replication.md#replication-slots). It retains the WAL for a member that is down during a failover.
+ * (design/replication.md#replication-slots). It retains the WAL for a member that is down during a failover.
  * No decision depends on these slots: a missing or lost one only causes a clone.
  */
 

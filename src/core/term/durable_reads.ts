@@ -1,6 +1,6 @@
 /**
  * Keeps a standby from showing WAL that a later leader may lack, if it forms a quorum with its leader
- * (docs/development/leases.md#reads-on-standbys).
+ * (design/leases.md#reads-on-standbys).
  */
 
 import { lookUp } from "../lookup.js";

@@ -1,5 +1,5 @@
 /**
- * Quorums stop a deposed leader's writes, and leases stop its stale reads (docs/development/leases.md#leases).
+ * Quorums stop a deposed leader's writes, and leases stop its stale reads (design/leases.md#leases).
  *
  * The leader's status carries a timestamp from its own clock, and the follower's status echoes it. The follower then
  * lets no other leader become established for as long as this one relies on the grant, plus a margin. The two sides are

@@ -1,4 +1,4 @@
-/** The vote that a node keeps while it has no data to read it from (docs/development/rejoining.md#votes-during-a-rewind). */
+/** The vote that a node keeps while it has no data to read it from (design/rejoining.md#votes-during-a-rewind). */
 
 import type { StepContext } from "../state/step_context.js";
 import { hasVote } from "../view/self.js";

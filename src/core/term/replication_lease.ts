@@ -1,5 +1,5 @@
 /**
- * The leader's side of the replication lease (docs/development/leases.md#replication-lease). A follower that has flushed a
+ * The leader's side of the replication lease (design/leases.md#replication-lease). A follower that has flushed a
  * record counts as if it had granted a lease when that record was written. `wal_receipt.ts` has the follower's side.
  */
 

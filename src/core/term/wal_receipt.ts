@@ -1,5 +1,5 @@
 /**
- * The follower's side of the replication lease (docs/development/invariants.md#i23). The primary may rely on any record that
+ * The follower's side of the replication lease (design/invariants.md#i23). The primary may rely on any record that
  * this node has flushed, so the node reports a lease from its last receipt of WAL.
  *
  * Example: n2 sees its flush LSN at 0/50 at 0 ms, and is recruited at 1200 ms. If its final position is still 0/50, it

@@ -1,6 +1,6 @@
 /**
  * Which servers are unmanaged, and which ones an adoption request covers
- * (docs/development/bootstrap.md#bootstrap-from-existing-data).
+ * (design/bootstrap.md#bootstrap-from-existing-data).
  */
 
 import { lastCopyHint } from "../hints.js";

@@ -1,5 +1,5 @@
 /**
- * The one rule for slow work (docs/development/detection.md#slow-work): an election or a new leader is abandoned only
+ * The one rule for slow work (design/detection.md#slow-work): an election or a new leader is abandoned only
  * when the nodes that it waits for have stopped advancing. Another term would restart their work, and be no faster.
  */
 

@@ -1,5 +1,5 @@
 /**
- * Whether this node is a delayed observer, and the related problems: docs/development/promotion.md#delayed-observers
+ * Whether this node is a delayed observer, and the related problems: design/promotion.md#delayed-observers
  */
 
 import { lookUp } from "../lookup.js";

@@ -1,4 +1,4 @@
-/** Evaluates the probes that take a client's path: docs/development/detection.md#client-path-probes */
+/** Evaluates the probes that take a client's path: design/detection.md#client-path-probes */
 
 import type { NodeStatus } from "../messages/nodes.js";
 import type { Problem } from "../messages/postgres_facts.js";

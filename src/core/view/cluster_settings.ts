@@ -1,4 +1,4 @@
-/** Compares versions of the cluster-wide settings: docs/development/requests.md#cluster-wide-settings */
+/** Compares versions of the cluster-wide settings: design/requests.md#cluster-wide-settings */
 
 import { lookUp } from "../lookup.js";
 import type { SettingsStamp, SettingsVersion } from "../messages/cluster_settings.js";

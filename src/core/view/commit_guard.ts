@@ -1,4 +1,4 @@
-/** No cluster begins without the commit guard: docs/development/replication.md#commit-guard */
+/** No cluster begins without the commit guard: design/replication.md#commit-guard */
 
 import { lookUp } from "../lookup.js";
 import { isGuardProblem } from "../messages/commit_guard.js";

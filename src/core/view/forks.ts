@@ -1,4 +1,4 @@
-/** Classifies a node's WAL against a forced removal, and describes the result (docs/development/regions.md#forks). */
+/** Classifies a node's WAL against a forced removal, and describes the result (design/regions.md#forks). */
 
 import type { Divergence, DivergenceKind, Removal } from "../messages/forks.js";
 import type { NodeStatus } from "../messages/nodes.js";

@@ -1,6 +1,6 @@
 /**
  * Which health probes this node runs, and what their results mean for clients:
- * docs/development/detection.md#health-probes
+ * design/detection.md#health-probes
  */
 
 import { lookUp } from "../lookup.js";

@@ -1,4 +1,4 @@
-/** Whether load balancers can find the primary: docs/development/detection.md#health-check-probes */
+/** Whether load balancers can find the primary: design/detection.md#health-check-probes */
 
 import type { Problem } from "../messages/postgres_facts.js";
 import type { HealthChecks, PathTargets } from "../messages/probes.js";

@@ -120,7 +120,7 @@ export function hasActiveLeader(state: State, known = knownLeader(state)): boole
 
 /**
  * Whether this node is waiting for the leader's sidecar to return from an announced restart
- * (docs/development/leases.md#sidecar-restarts). It waits for the requested time, up to its own limit, and only while
+ * (design/leases.md#sidecar-restarts). It waits for the requested time, up to its own limit, and only while
  * WAL from that leader is streaming.
  */
 export function isExpectedBack({ volatile, config }: State, known: Pick<KnownLeader, "leader" | "term">): boolean {

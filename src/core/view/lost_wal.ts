@@ -1,4 +1,4 @@
-/** What a node reports if it or its leader lacks WAL that was flushed (docs/development/rejoining.md#lost-wal). */
+/** What a node reports if it or its leader lacks WAL that was flushed (design/rejoining.md#lost-wal). */
 
 import type { Problem } from "../messages/postgres_facts.js";
 import type { State } from "../state/state.js";

@@ -1,5 +1,5 @@
 /**
- * Determines which nodes this node trusts (docs/development/membership.md#unknown-nodes). A message from an unknown node
+ * Determines which nodes this node trusts (design/membership.md#unknown-nodes). A message from an unknown node
  * changes no promise and affects no election.
  *
  * Members are the nodes, by name and incarnation, in the rulesets in effect in this node's WAL. Because this node may
@@ -124,7 +124,7 @@ function trustedRulesets(
       const isSurvivor = hasReplaced(state, local, status);
       if (!isSurvivor && !isTrusted(id) && !listsMember(rules, id, status.incarnation)) return true;
       const reported = effectiveRulesetsOf(status.rulesets);
-      // The removed side may have continued with higher terms (docs/development/regions.md#forks).
+      // The removed side may have continued with higher terms (design/regions.md#forks).
       if (lacksRemoval(reported, local?.forceRemovedBy?.forceRemoved)) return false;
       if (
         reported !== undefined &&
@@ -139,7 +139,7 @@ function trustedRulesets(
 
 /**
  * Whether this configured data node continues a last copy that has force-removed members. That copy was an observer
- * or has a new incarnation, so no ruleset of this node lists it (docs/development/membership.md#opening-the-last-copy).
+ * or has a new incarnation, so no ruleset of this node lists it (design/membership.md#opening-the-last-copy).
  */
 function hasReplaced(state: State, local: EffectiveRulesets | undefined, status: NodeStatus): boolean {
   const { node, incarnation, systemIdentifier } = status;

@@ -1,4 +1,4 @@
-/** A server that is slow because its host is overloaded is not replaced: docs/development/detection.md#overload */
+/** A server that is slow because its host is overloaded is not replaced: design/detection.md#overload */
 
 import type { Problem } from "../messages/postgres_facts.js";
 import type { AwaitedWork } from "../messages/probes.js";

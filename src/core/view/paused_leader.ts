@@ -1,4 +1,4 @@
-/** A pause prevents a change of leader, not the same leader's return (docs/development/requests.md#operator-requests). */
+/** A pause prevents a change of leader, not the same leader's return (design/requests.md#operator-requests). */
 
 import type { State } from "../state/state.js";
 import { type Position, TERM_NONE } from "../wal/position.js";

@@ -1,4 +1,4 @@
-/** What this node reports to the guard of restarted regions (docs/development/regions.md#restarted-regions). */
+/** What this node reports to the guard of restarted regions (design/regions.md#restarted-regions). */
 
 import type { RegionEvidence } from "../messages/region_evidence.js";
 import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";

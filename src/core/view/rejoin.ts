@@ -1,4 +1,4 @@
-/** Whether `quorate readmit` may give this node a new incarnation (docs/development/regions.md#returning-nodes). */
+/** Whether `quorate readmit` may give this node a new incarnation (design/regions.md#returning-nodes). */
 
 import type { NodeStatus } from "../messages/nodes.js";
 import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";

@@ -1,4 +1,4 @@
-/** Which nodes can relay WAL or be relayed, and which currently are (docs/development/regions.md#relays). */
+/** Which nodes can relay WAL or be relayed, and which currently are (design/regions.md#relays). */
 
 import { lookUp } from "../lookup.js";
 import type { RelayAssignment, RelayStatus } from "../messages/relays.js";

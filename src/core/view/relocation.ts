@@ -1,6 +1,6 @@
 /**
  * Whether this node runs on a copy of its `data_dir`, which members have not yet recorded the relocation, and which
- * instance is the node afterwards (docs/development/rejoining.md#copied-nodes).
+ * instance is the node afterwards (design/rejoining.md#copied-nodes).
  */
 
 import { lookUp } from "../lookup.js";

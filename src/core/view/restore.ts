@@ -1,4 +1,4 @@
-/** Whether a restore is in progress, and which data it protects (docs/development/bootstrap.md#restores). */
+/** Whether a restore is in progress, and which data it protects (design/bootstrap.md#restores). */
 
 import type { KeepPrevious } from "../messages/restore.js";
 import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";

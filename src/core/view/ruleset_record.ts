@@ -1,4 +1,4 @@
-/** A leader whose ruleset records cannot be written: docs/development/elections.md#a-leader-that-cannot-write */
+/** A leader whose ruleset records cannot be written: design/elections.md#a-leader-that-cannot-write */
 
 import type { Problem } from "../messages/postgres_facts.js";
 import type { Leading } from "../state/leading.js";
@@ -9,7 +9,7 @@ export function mayDeferProposal({ stage, recordFailure, request }: Leading): bo
   return stage === "writing" && recordFailure !== null && !request.bootstrapping && request.forceRemoved === undefined;
 }
 
-/** A ruleset is decided only once a quorum has its proposal (docs/development/invariants.md#i7). */
+/** A ruleset is decided only once a quorum has its proposal (design/invariants.md#i7). */
 export function awaitsProposal({ lateProposal, quorumLsn }: Leading): boolean {
   return lateProposal === "due" || (lateProposal !== null && quorumLsn < lateProposal);
 }

@@ -54,7 +54,7 @@ export function bootstrapText({ config, durable, volatile }: BootstrapState & Pi
 }
 
 /**
- * Whether this node takes part in no bootstrap (docs/development/bootstrap.md#bootstrap). An empty node cannot determine
+ * Whether this node takes part in no bootstrap (design/bootstrap.md#bootstrap). An empty node cannot determine
  * by itself that a cluster exists. It relies on `founded: true`, on having observed the cluster before it had data, or
  * on finding its data under another name. One such node is enough, because a bootstrap requires all configured nodes. A
  * node that once had data needs no such record, since without the data it has no vote.

@@ -1,6 +1,6 @@
 /**
  * Which replication slot a node uses. A relocation has its own slot only if both the node and its leader have version
- * 0.8.0 or later. Otherwise the node shares one with its former server (docs/development/rejoining.md#copied-nodes).
+ * 0.8.0 or later. Otherwise the node shares one with its former server (design/rejoining.md#copied-nodes).
  */
 
 import { lookUp } from "../lookup.js";

@@ -1,6 +1,6 @@
 /**
  * A former primary that alone has logical slots, or unlogged rows from a clean shutdown, is preferred in the next election:
- * docs/development/elections.md#logical-slots-of-a-former-primary
+ * design/elections.md#logical-slots-of-a-former-primary
  */
 
 import { lookUp } from "../lookup.js";

@@ -12,7 +12,7 @@ export type Standing =
   | "voter"
   /**
    * Cannot read the rulesets at its final position. Rulesets read earlier are no substitute: one proposed since then
-   * would be missed (docs/development/invariants.md#h6).
+   * would be missed (design/invariants.md#h6).
    */
   | "rulesets_unknown"
   /** Runs on a copy of its `data_dir`, which may lack WAL that the original acknowledged. */
@@ -21,7 +21,7 @@ export type Standing =
   | "catching_up"
   /** Its WAL is damaged or its rewind did not finish, so it has no position. A leader can replace the data. */
   | "damaged"
-  /** Began a rewind as a voter, and has acknowledged nothing since (docs/development/rejoining.md#votes-during-a-rewind). */
+  /** Began a rewind as a voter, and has acknowledged nothing since (design/rejoining.md#votes-during-a-rewind). */
   | "position_only"
   /** Like `position_only`, but the data directory has since been lost. */
   | "position_without_data"

@@ -1,6 +1,6 @@
 /**
  * A sidecar reports only on the server that it supervises. A primary outlives its sidecar, so a sidecar that has taken
- * over the node's name elsewhere cannot show that the primary has stopped (docs/development/leases.md#leases).
+ * over the node's name elsewhere cannot show that the primary has stopped (design/leases.md#leases).
  */
 
 import { lookUp } from "../lookup.js";

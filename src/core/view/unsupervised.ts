@@ -1,4 +1,4 @@
-/** A follower's view of a primary that runs without its sidecar: docs/development/detection.md#unsupervised-primary */
+/** A follower's view of a primary that runs without its sidecar: design/detection.md#unsupervised-primary */
 
 import type { NodeId } from "../ruleset/ruleset.js";
 import { hasPassed } from "../state/clock.js";

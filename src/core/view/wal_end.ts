@@ -1,6 +1,6 @@
 /**
  * Decides whether PostgreSQL must restart to discard a partial record or an empty timeline beyond its final position
- * (docs/development/elections.md#partial-wal-records).
+ * (design/elections.md#partial-wal-records).
  */
 
 import type { FinalPosition, LocalPostgres } from "../state/postgres.js";

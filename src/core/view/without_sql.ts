@@ -1,4 +1,4 @@
-/** A node whose PostgreSQL runs but accepts no SQL (docs/development/elections.md#nodes-without-sql). */
+/** A node whose PostgreSQL runs but accepts no SQL (design/elections.md#nodes-without-sql). */
 
 import { lookUp } from "../lookup.js";
 import type { NodeStatus } from "../messages/nodes.js";

@@ -2,7 +2,7 @@ import type { Lsn } from "./lsn.js";
 import { comparePositions, type Position, type Term } from "./position.js";
 
 /**
- * Lower bounds from which a node detects lost WAL (docs/development/rejoining.md#lost-wal). They are persisted lazily,
+ * Lower bounds from which a node detects lost WAL (design/rejoining.md#lost-wal). They are persisted lazily,
  * outside the state file: an outdated value is still a valid bound.
  */
 export interface KnownPositions {

@@ -3,7 +3,7 @@ import { formatLsn, LSN_ZERO } from "./lsn.js";
 
 /**
  * The number of an election, and the timeline of the leader that won it. PostgreSQL stores a timeline as int4, so terms
- * stay below 2^31 (docs/development/promotion.md#choosing-the-timeline).
+ * stay below 2^31 (design/promotion.md#choosing-the-timeline).
  */
 export type Term = bigint;
 
@@ -16,7 +16,7 @@ export const TERM_MAX: Term = (1n << 31n) - 1n;
 
 /**
  * Timeline and LSN of the last complete WAL record. Positions are totally ordered
- * (docs/development/commits.md#terms-and-timelines).
+ * (design/commits.md#terms-and-timelines).
  */
 export interface Position {
   readonly timeline: Term;

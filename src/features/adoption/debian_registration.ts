@@ -1,6 +1,6 @@
 /**
  * Debian's tools treat a data directory as theirs while a `postgresql.conf` in `/etc/postgresql` refers to it, and
- * delete it with their cluster: docs/development/bootstrap.md#debians-registration
+ * delete it with their cluster: design/bootstrap.md#debians-registration
  */
 import { realpath, rename } from "node:fs/promises";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-/** The sidecar's part of `quorate adopt --from`: docs/development/bootstrap.md#adoption-from-other-hosts */
+/** The sidecar's part of `quorate adopt --from`: design/bootstrap.md#adoption-from-other-hosts */
 
 import { isDeepStrictEqual } from "node:util";
 import { membersOf } from "../../config/cluster_config.js";

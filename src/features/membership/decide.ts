@@ -1,6 +1,6 @@
 /**
  * Decides what the leader does next to make the ruleset match the configuration. A pure function of one observation:
- * docs/development/automatic-membership.md
+ * design/automatic-membership.md
  */
 
 import { CommandFailed, EXIT } from "../../admin_client/errors.js";

@@ -1,4 +1,4 @@
-/** The budgets and schedules of prewarming: docs/development/prewarming.md */
+/** The budgets and schedules of prewarming: design/prewarming.md */
 import { MB } from "../../platform/format.js";
 import type { Progress } from "./reader/messages.js";
 import type { PageList } from "./schema.js";

@@ -1,4 +1,4 @@
-/** The list of the primary's hot pages, and its transfer: docs/development/prewarming.md */
+/** The list of the primary's hot pages, and its transfer: design/prewarming.md */
 import * as z from "zod";
 import type { JsonRpc } from "../../grpc/calls.js";
 

@@ -1,4 +1,4 @@
-/** Keeps the primary's hot pages in the kernel's cache of each standby that may lead: docs/development/prewarming.md */
+/** Keeps the primary's hot pages in the kernel's cache of each standby that may lead: design/prewarming.md */
 import { lookUp } from "../../core/lookup.js";
 import { effectiveRulesetsOf } from "../../core/ruleset/effective_rulesets.js";
 import { memberOf } from "../../core/ruleset/ruleset.js";

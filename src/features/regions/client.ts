@@ -1,4 +1,4 @@
-/** Collects the evidence of a primary that still serves: docs/development/membership.md#force-removing-lost-nodes */
+/** Collects the evidence of a primary that still serves: design/membership.md#force-removing-lost-nodes */
 
 import { checkPrimary, type ServingPrimary } from "../../admin_client/analysis/unsupervised.js";
 import type { Cluster } from "../../admin_client/context.js";

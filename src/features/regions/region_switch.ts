@@ -1,5 +1,5 @@
 /**
- * Moves the leader and the home region to another region (docs/development/regions.md#home-region). Each step is
+ * Moves the leader and the home region to another region (design/regions.md#home-region). Each step is
  * skipped if it is done already, so an interrupted switch is completed by running the command again.
  */
 

@@ -1,6 +1,6 @@
 /**
  * Promotes a restored copy or previous data on a private server, to the timeline that the core has recruited:
- * docs/development/backups.md#committing-a-restore
+ * design/backups.md#committing-a-restore
  */
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";

@@ -1,6 +1,6 @@
 /**
  * Makes a privately promoted directory fit to lead the current cluster, in one transaction:
- * docs/development/backups.md#committing-a-restore
+ * design/backups.md#committing-a-restore
  */
 import { escapeIdentifier } from "pg";
 import { PASSWORD_NOT_KNOWN } from "../../core/messages/unmanaged.js";

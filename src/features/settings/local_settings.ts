@@ -1,4 +1,4 @@
-/** What one data node does with cluster-wide settings: docs/development/server.md#cluster-wide-settings-on-a-node */
+/** What one data node does with cluster-wide settings: design/server.md#cluster-wide-settings-on-a-node */
 
 import type { ClusterConfig, NodeConfig, PostgresConfig } from "../../config/cluster_config.js";
 import { checkDocument, effectivePostgres, overriddenKeys } from "../../config/cluster_settings.js";

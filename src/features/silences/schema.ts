@@ -1,4 +1,4 @@
-/** What a sidecar stores and reports about missing heartbeats: docs/development/detection.md#silence-history */
+/** What a sidecar stores and reports about missing heartbeats: design/detection.md#silence-history */
 
 import * as z from "zod";
 import { parts } from "../../json_output/parts.js";

@@ -1,4 +1,4 @@
-/** Serves the requests of a major upgrade in place: docs/development/upgrade.md */
+/** Serves the requests of a major upgrade in place: design/upgrade.md */
 import type { State } from "../../core/state/state.js";
 import { routeOf } from "../../core/view/route.js";
 import { CodedError, errorMessage, hasCode } from "../../platform/errors.js";

@@ -1,4 +1,4 @@
-/** The sidecar's side of bin/quorate-supervisor: docs/development/deployment.md#supervisor */
+/** The sidecar's side of bin/quorate-supervisor: design/deployment.md#supervisor */
 import { writeSync } from "node:fs";
 import { Periodic } from "../periodic.js";
 import { hasSupervisor } from "./container.js";

@@ -1,4 +1,4 @@
-/** Keeps a long-running process small: docs/development/detection.md#memory */
+/** Keeps a long-running process small: design/detection.md#memory */
 import { setFlagsFromString } from "node:v8";
 
 /**

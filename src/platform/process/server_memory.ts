@@ -1,7 +1,7 @@
 /**
  * Determines the data directory of a PostgreSQL server from its System V shared memory, which every user can list. A
  * postmaster creates a segment whose key is the inode number of its data directory, or the next free number, and records
- * it in postmaster.pid: docs/development/server.md#process-management
+ * it in postmaster.pid: design/server.md#process-management
  */
 import { readFileSync } from "node:fs";
 import { hasCode } from "../errors.js";

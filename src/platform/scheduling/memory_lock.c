@@ -1,7 +1,7 @@
 /*
- * A Node.js addon that keeps the program code of its process in memory: docs/development/detection.md#overload. Loading it
+ * A Node.js addon that keeps the program code of its process in memory: design/detection.md#overload. Loading it
  * locks everything or nothing, so VmLck in /proc/self/status shows the result. It exports one function, which returns free
- * memory to the kernel: docs/development/detection.md#memory
+ * memory to the kernel: design/detection.md#memory
  *
  * mlockall() is of no use: V8 reserves gigabytes of address space, and could not release locked pages of its heap.
  */

@@ -1,4 +1,4 @@
-/** Keeps the kernel from evicting program code when memory is short: docs/development/detection.md#overload */
+/** Keeps the kernel from evicting program code when memory is short: design/detection.md#overload */
 import { existsSync, readFileSync } from "node:fs";
 import { errorMessage } from "../errors.js";
 

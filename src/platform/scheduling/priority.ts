@@ -1,5 +1,5 @@
 /**
- * Gives the sidecar CPU time before PostgreSQL: docs/development/detection.md#overload. Linux keeps a nice value per
+ * Gives the sidecar CPU time before PostgreSQL: design/detection.md#overload. Linux keeps a nice value per
  * thread, and children inherit it. The watchdog and the failsafe process keep it, as do short helpers.
  */
 import { getPriority, setPriority } from "node:os";

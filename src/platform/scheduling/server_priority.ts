@@ -1,5 +1,5 @@
 /**
- * Raises the priority of the server processes that commits and the lease depend on: docs/development/detection.md#overload.
+ * Raises the priority of the server processes that commits and the lease depend on: design/detection.md#overload.
  * The sidecar loses that privilege with root, so a helper keeps it. `LimitNICE` would give it to all of PostgreSQL.
  */
 import type { SpawnOptions } from "node:child_process";

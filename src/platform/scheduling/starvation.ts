@@ -1,4 +1,4 @@
-/** Distinguishes a process that waits for CPU time or memory from one that hangs: docs/development/detection.md#overload */
+/** Distinguishes a process that waits for CPU time or memory from one that hangs: design/detection.md#overload */
 import { performance as nodePerformance } from "node:perf_hooks";
 import { Periodic } from "../periodic.js";
 import { listSiblings, readScheduling, type Scheduling, waitsOnSemaphore } from "../process/proc_table.js";

@@ -1,4 +1,4 @@
-/** A backup waits for its WAL for as long as the archive advances: docs/development/backups.md#waiting-for-the-archive */
+/** A backup waits for its WAL for as long as the archive advances: design/backups.md#waiting-for-the-archive */
 import { setTimeout as sleep } from "node:timers/promises";
 import { errorMessage, errorParts } from "../../platform/errors.js";
 import { formatBytes, formatDuration } from "../../platform/format.js";

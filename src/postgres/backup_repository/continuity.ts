@@ -1,4 +1,4 @@
-/** Finds the gaps in the WAL archive along a history: docs/development/backups.md#scheduled-backups */
+/** Finds the gaps in the WAL archive along a history: design/backups.md#scheduled-backups */
 
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { History } from "../../core/wal/history.js";

@@ -1,6 +1,6 @@
 /**
  * Archives WAL to two repositories, with one pgBackRest call for each. A single call for both would stop at the first
- * file that either rejects: docs/development/backups.md#two-repositories
+ * file that either rejects: design/backups.md#two-repositories
  */
 
 import { join } from "node:path";

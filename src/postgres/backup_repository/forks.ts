@@ -1,4 +1,4 @@
-/** What a repository shows of another side that archives into it: docs/development/regions.md#forks */
+/** What a repository shows of another side that archives into it: design/regions.md#forks */
 import type { Removal } from "../../core/messages/forks.js";
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import type { NodeIdentity } from "../../core/ruleset/ruleset.js";

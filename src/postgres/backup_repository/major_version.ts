@@ -1,4 +1,4 @@
-/** An upgrade keeps the system identifier, so a repository can hold several versions: docs/development/upgrade.md#backups */
+/** An upgrade keeps the system identifier, so a repository can hold several versions: design/upgrade.md#backups */
 import { join } from "node:path";
 import { readIfExists } from "../../platform/exists.js";
 import type { BaseBackup, Repository, RepositoryContents } from "./repository.js";

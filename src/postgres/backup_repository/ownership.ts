@@ -1,6 +1,6 @@
 /**
  * Keeps a cluster out of another cluster's repository. A copy has the system identifier of its original, so the tool
- * would accept its WAL and its backups: docs/development/backups.md#recovery-from-an-empty-cluster
+ * would accept its WAL and its backups: design/backups.md#recovery-from-an-empty-cluster
  */
 import { createHash } from "node:crypto";
 import { rm } from "node:fs/promises";

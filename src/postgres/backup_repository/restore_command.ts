@@ -1,7 +1,7 @@
 /**
  * An archive can hold WAL that never had a quorum: a leader archived it, and its successor branched off earlier. If a
  * segment of the new timeline is missing, PostgreSQL reads the ancestor's segment instead, past the branch point:
- * docs/development/backups.md#undecided-wal-in-the-archive
+ * design/backups.md#undecided-wal-in-the-archive
  */
 import type { History } from "../../core/wal/history.js";
 import type { Lsn } from "../../core/wal/lsn.js";

@@ -1,4 +1,4 @@
-/** Finds a PostgreSQL installation that this node can use: docs/development/server.md#postgresql-from-npm */
+/** Finds a PostgreSQL installation that this node can use: design/server.md#postgresql-from-npm */
 import { constants } from "node:fs";
 import { access, readdir, realpath } from "node:fs/promises";
 import { delimiter, join } from "node:path";

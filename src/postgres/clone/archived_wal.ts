@@ -1,4 +1,4 @@
-/** Supplies the interim receiver with WAL that the leader has removed: docs/development/clones.md#wal-from-the-archive */
+/** Supplies the interim receiver with WAL that the leader has removed: design/clones.md#wal-from-the-archive */
 import { randomBytes } from "node:crypto";
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-/** Clones a running server with BASE_BACKUP, in a child process: docs/development/clones.md#clones */
+/** Clones a running server with BASE_BACKUP, in a child process: design/clones.md#clones */
 
 import type { ChildProcess, SpawnOptions } from "node:child_process";
 import { constants } from "node:fs";

@@ -1,5 +1,5 @@
 /**
- * Chooses the locations of a clone's tablespaces and WAL: docs/development/clones.md#tablespaces-and-wal-directories.
+ * Chooses the locations of a clone's tablespaces and WAL: design/clones.md#tablespaces-and-wal-directories.
  * Runs as the PostgreSQL user, after the source has listed its tablespaces and before it sends any data.
  *
  * A directory outside the data directory may be a mount point whose parent PostgreSQL cannot access. The clone is

@@ -18,7 +18,7 @@ import { markDone } from "../server/archive_status.js";
 /**
  * Makes the history files of a *stopped* directory describe exactly this history. PostgreSQL copies every history file
  * up to its target from the archive, including those of unused and abandoned timelines. If the node later served such
- * a file, its followers would switch to that timeline (docs/development/postgres.md#trap-10).
+ * a file, its followers would switch to that timeline (design/postgres.md#trap-10).
  */
 export async function cleanHistoryFiles(dataDir: string, history: History, user: OsUser): Promise<void> {
   const wal = join(dataDir, "pg_wal");

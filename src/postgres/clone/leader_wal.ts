@@ -1,5 +1,5 @@
 /**
- * Appends the leader's WAL to a stopped data directory: docs/development/clones.md#clones-without-a-base-backup
+ * Appends the leader's WAL to a stopped data directory: design/clones.md#clones-without-a-base-backup
  *
  * The connections use the clone's application name and no slot, so they never count toward a quorum.
  */
@@ -124,7 +124,7 @@ export interface AppendOptions {
 
 /**
  * Streams all WAL that the leader has flushed by now, and returns the position that the files then prove. It is on the
- * leader's timeline, and thus at or beyond every position that this node has reported (docs/development/invariants.md#h7).
+ * leader's timeline, and thus at or beyond every position that this node has reported (design/invariants.md#h7).
  * @throws with the code `WAL_REMOVED` if the leader no longer has the WAL after `end`.
  */
 export async function appendLeaderWal(leader: LeaderServer, options: AppendOptions): Promise<Position> {

@@ -1,5 +1,5 @@
 /**
- * Runs pg_rewind on a stopped data directory: docs/development/clones.md#pg_rewind
+ * Runs pg_rewind on a stopped data directory: design/clones.md#pg_rewind
  *
  * A durable marker exists from before the first change until PostgreSQL has started and reached consistency. The pages
  * that pg_rewind copies may need later WAL than it copied, so this first start streams from the source, under a name
@@ -121,7 +121,7 @@ export async function grantRewindPrivileges(session: SqlRunner, replicationUser:
 
 type SourceCheckpointRow = { timeline: number; in_recovery: boolean; has_tablespaces: boolean; major: number };
 
-/** The timeline that pg_rewind attributes to its source (docs/development/postgres.md#trap-8). */
+/** The timeline that pg_rewind attributes to its source (design/postgres.md#trap-8). */
 const SOURCE_CHECKPOINT = `
   select timeline_id as timeline, pg_is_in_recovery() as in_recovery,
     current_setting('server_version_num')::int / 10000 as major,

@@ -1,4 +1,4 @@
-/** Decides whether the node's server loads the commit guard: docs/development/replication.md#commit-guard */
+/** Decides whether the node's server loads the commit guard: design/replication.md#commit-guard */
 import { lookUp } from "../../core/lookup.js";
 import type { PostgresReport } from "../../core/messages/postgres.js";
 import type { Problem, ReportProblems } from "../../core/messages/postgres_facts.js";

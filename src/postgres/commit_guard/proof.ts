@@ -1,4 +1,4 @@
-/** Tests the module on a temporary server: docs/development/replication.md#commit-guard */
+/** Tests the module on a temporary server: design/replication.md#commit-guard */
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { writeFileDurably } from "../../platform/durable_files.js";

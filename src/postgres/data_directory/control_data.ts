@@ -109,7 +109,7 @@ export function withSystemIdentifier(original: Buffer, systemIdentifier: bigint)
   return edited(original, (bytes) => bytes.writeBigUInt64LE(systemIdentifier, OFFSET.systemIdentifier));
 }
 
-/** Only for a directory that pg_rewind is about to overwrite (docs/development/postgres.md#trap-8). */
+/** Only for a directory that pg_rewind is about to overwrite (design/postgres.md#trap-8). */
 export function withCheckpointTimeline(original: Buffer, timeline: Term): Buffer {
   return edited(original, (bytes) => bytes.writeUInt32LE(Number(timeline), OFFSET.checkpointTimeline));
 }

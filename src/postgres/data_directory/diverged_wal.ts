@@ -1,4 +1,4 @@
-/** Removes unreplayed WAL that is not in the leader's history: docs/development/promotion.md#delayed-observers */
+/** Removes unreplayed WAL that is not in the leader's history: design/promotion.md#delayed-observers */
 import { constants } from "node:fs";
 import { copyFile, mkdtemp, open, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";

@@ -29,7 +29,7 @@ const MIN_FREE_SEGMENTS = 8;
  * segment of zeros before it accepts the leader's first record, and commits wait for that.
  *
  * Valid only if the WAL ends exactly at the switch point. A standby that still needs part of the segment from the old
- * timeline exits once it has opened the new timeline's file: docs/development/postgres.md#trap-3
+ * timeline exits once it has opened the new timeline's file: design/postgres.md#trap-3
  *
  * An existing file is left unchanged. If no record of the timeline ever arrives, the next start deletes the file
  * (`normalize.ts`).

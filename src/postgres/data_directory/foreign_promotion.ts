@@ -1,6 +1,6 @@
 /**
  * Recognizes a stopped data directory that has run as a primary without an election:
- * docs/development/rejoining.md#promoted-outside-quorate
+ * design/rejoining.md#promoted-outside-quorate
  */
 import { join } from "node:path";
 import type { Durable } from "../../core/state/durable.js";

@@ -146,7 +146,7 @@ export interface TimelineFile {
 
 /**
  * Generates the history files of lower timelines that the archive may lack. Recovery to timeline `latest` counts up
- * until a file is missing, so every number needs one: docs/development/backups.md#latest
+ * until a file is missing, so every number needs one: design/backups.md#latest
  *
  * The file for an unused number describes a timeline that forks where the next used one does. It is therefore valid for
  * every tool, and all later leaders generate the same text, because an established leader's history is a prefix of

@@ -1,6 +1,6 @@
 /**
  * Keeps the unlogged relations of a primary that has shut down cleanly through its start as a standby, which empties
- * them: docs/development/server.md#unlogged-relations
+ * them: design/server.md#unlogged-relations
  */
 
 import { link, mkdir, readFile, rm } from "node:fs/promises";

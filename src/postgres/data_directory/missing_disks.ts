@@ -1,6 +1,6 @@
 /**
  * Detects unmounted or unwritable disks before PostgreSQL starts:
- * docs/development/clones.md#tablespaces-and-wal-directories
+ * design/clones.md#tablespaces-and-wal-directories
  */
 
 import { access, constants, mkdir, readdir, stat } from "node:fs/promises";

@@ -34,7 +34,7 @@ const FIRST_RECORD_BYTES_MAX = 64 * 1024;
  *
  * A follower that switches timelines fetches the new history file and receives the switch segment again from its start.
  * A crash in between leaves an incomplete segment. PostgreSQL would prefer it to the complete segment of the old
- * timeline, and acknowledged WAL would be lost: docs/development/postgres.md#trap-2. Placeholders above the node's
+ * timeline, and acknowledged WAL would be lost: design/postgres.md#trap-2. Placeholders above the node's
  * timeline are deleted too, because they make PostgreSQL wait for WAL that no node has.
  */
 export async function normalize(dataDir: string): Promise<NormalizeReport> {

@@ -1,4 +1,4 @@
-/** Verifies the data checksums of a running server, which pg_checksums cannot: docs/development/clones.md#corrupt-pages */
+/** Verifies the data checksums of a running server, which pg_checksums cannot: design/clones.md#corrupt-pages */
 
 import { open, readdir } from "node:fs/promises";
 import { basename, join } from "node:path";

@@ -3,7 +3,7 @@
  * in it was ever acknowledged.
  *
  * PostgreSQL requests the page with the rest of the record. If the partial record extends to the end of its segment,
- * that page is in the next segment, where no other timeline continues: docs/development/postgres.md#trap-26
+ * that page is in the next segment, where no other timeline continues: design/postgres.md#trap-26
  */
 import { constants } from "node:fs";
 import { open, readdir, rename, rm } from "node:fs/promises";

@@ -24,7 +24,7 @@ const SOURCE = "quorate_gap.tmp";
 const GAP_MAX = 50_000n;
 
 /**
- * Makes the next promotion choose timeline `term`: docs/development/promotion.md#choosing-the-timeline. PostgreSQL
+ * Makes the next promotion choose timeline `term`: design/promotion.md#choosing-the-timeline. PostgreSQL
  * counts up from its own timeline to the first number without a history file. Existing files are kept, and placeholders
  * are never removed from a running node. Returns the number of files created.
  */

@@ -1,4 +1,4 @@
-/** Recognizes a data directory into which someone has restored a backup: docs/development/rejoining.md#restored-in-place */
+/** Recognizes a data directory into which someone has restored a backup: design/rejoining.md#restored-in-place */
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js";

@@ -1,4 +1,4 @@
-/** Ends the WAL of a restored copy at its recovery target: docs/development/backups.md#committing-a-restore */
+/** Ends the WAL of a restored copy at its recovery target: design/backups.md#committing-a-restore */
 import { readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { formatPosition, type Position, type Term } from "../../core/wal/position.js";
@@ -44,7 +44,7 @@ export async function truncateWal(dataDir: string, position: Position, user: OsU
 
 /**
  * Recovery also fetches the history files of unused and abandoned timelines. A standby would follow them:
- * docs/development/postgres.md#trap-10
+ * design/postgres.md#trap-10
  */
 async function keepOnlyOwnHistory(dataDir: string, timeline: Term, user: OsUser): Promise<void> {
   const file = await readHistory(dataDir, timeline);

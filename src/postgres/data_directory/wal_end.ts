@@ -1,5 +1,5 @@
 /**
- * Finds the end of a standby's WAL from its files, without waiting for replay: docs/development/promotion.md#replay-lag
+ * Finds the end of a standby's WAL from its files, without waiting for replay: design/promotion.md#replay-lag
  */
 import { open, readdir } from "node:fs/promises";
 import { join } from "node:path";

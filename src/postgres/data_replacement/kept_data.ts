@@ -1,6 +1,6 @@
 /**
  * Names and lists the data that a node keeps beside its live directory, which is PostgreSQL's data directory or the WAL
- * of a witness: docs/development/bootstrap.md#deleting-data
+ * of a witness: design/bootstrap.md#deleting-data
  */
 import { readdir, rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";

@@ -1,6 +1,6 @@
 /**
  * Previous data: a data directory that `quorate restore` replaced, and that `--undo` returns to. It is next to the data
- * directory, with a marker, and only an operator removes it: docs/development/backups.md#committing-a-restore
+ * directory, with a marker, and only an operator removes it: design/backups.md#committing-a-restore
  */
 import { rm } from "node:fs/promises";
 import { dirname } from "node:path";

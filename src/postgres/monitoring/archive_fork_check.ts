@@ -1,6 +1,6 @@
 /**
  * With the section `backup`, a leader inspects the repository before it archives, and then periodically:
- * docs/development/regions.md#forks
+ * design/regions.md#forks
  */
 
 import type { Problem } from "../../core/messages/postgres_facts.js";

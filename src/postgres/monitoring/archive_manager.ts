@@ -1,7 +1,7 @@
 /**
  * Keeps the WAL archive complete across failovers, by archiving history files for unused timelines and a former
  * leader's remaining WAL, and by ending a new timeline's first segment. Also reports a backlog.
- * docs/development/backups.md#wal-archiving-and-restore
+ * design/backups.md#wal-archiving-and-restore
  */
 
 import { mkdir, readdir, rm, writeFile } from "node:fs/promises";

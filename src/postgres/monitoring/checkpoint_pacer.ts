@@ -1,7 +1,7 @@
 /**
  * Shortens checkpoints that PostgreSQL would spread over minutes: the first after a promotion, and those before a planned
  * change. An immediate checkpoint cannot be slowed down again, and would block commits on a slow disk, so
- * `checkpoint_completion_target` is lowered in steps instead: docs/development/promotion.md#paced-checkpoints
+ * `checkpoint_completion_target` is lowered in steps instead: design/promotion.md#paced-checkpoints
  */
 import { join } from "node:path";
 import type { Term } from "../../core/wal/position.js";

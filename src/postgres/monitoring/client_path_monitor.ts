@@ -1,4 +1,4 @@
-/** Schedules the probes that take a client's path, and reports them: docs/development/detection.md#client-path-probes */
+/** Schedules the probes that take a client's path, and reports them: design/detection.md#client-path-probes */
 import { isDeepStrictEqual } from "node:util";
 import { type ClientPaths, NO_CLIENT_PATHS, type PathFault, type PathTargets } from "../../core/messages/probes.js";
 import type { NodeId } from "../../core/ruleset/ruleset.js";

@@ -1,5 +1,5 @@
 /**
- * Runs the health probes and reports their results to the core: docs/development/detection.md#health-probes
+ * Runs the health probes and reports their results to the core: design/detection.md#health-probes
  *
  * They use their own timer and connections, because a hung disk may block the observer's session.
  */

@@ -1,6 +1,6 @@
 /**
  * How the followers learn that the data disk of a primary without a sidecar hangs or fails: its failsafe process renames its
- * session, which needs no disk. See docs/development/detection.md#hung-disks.
+ * session, which needs no disk. See design/detection.md#hung-disks.
  */
 
 import type { Client } from "pg";

@@ -1,4 +1,4 @@
-/** Keeps a ruleset message near the end of a primary's WAL: docs/development/replication.md#rulesets-without-sql */
+/** Keeps a ruleset message near the end of a primary's WAL: design/replication.md#rulesets-without-sql */
 import { effectiveRecordsOf } from "../../core/ruleset/effective_rulesets.js";
 import type { Lsn } from "../../core/wal/lsn.js";
 import type { Duties, Duty } from "../../platform/duties.js";

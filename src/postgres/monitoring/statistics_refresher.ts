@@ -1,4 +1,4 @@
-/** Schedules the ANALYZE of all databases on a new primary: docs/development/promotion.md#analyze-after-a-promotion */
+/** Schedules the ANALYZE of all databases on a new primary: design/promotion.md#analyze-after-a-promotion */
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { Term } from "../../core/wal/position.js";

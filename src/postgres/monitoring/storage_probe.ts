@@ -1,4 +1,4 @@
-/** Distinguishes storage that hangs from storage that is slow: docs/development/detection.md#hung-disks */
+/** Distinguishes storage that hangs from storage that is slow: design/detection.md#hung-disks */
 
 import { readFileSync } from "node:fs";
 import { stat } from "node:fs/promises";

@@ -1,4 +1,4 @@
-/** Keeps the retained WAL within the space of its disk: docs/development/replication.md#wal-budget */
+/** Keeps the retained WAL within the space of its disk: design/replication.md#wal-budget */
 
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import { writeFileDurably } from "../../platform/durable_files.js";

@@ -1,4 +1,4 @@
-/** Paces the interim receiver's use of the WAL archive, and reports it: docs/development/clones.md#wal-from-the-archive */
+/** Paces the interim receiver's use of the WAL archive, and reports it: design/clones.md#wal-from-the-archive */
 import { setTimeout as delay } from "node:timers/promises";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
 import { formatLsn, type Lsn } from "../../core/wal/lsn.js";

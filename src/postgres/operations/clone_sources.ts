@@ -1,4 +1,4 @@
-/** Chooses how a clone is built without a base backup: docs/development/clones.md#clones-without-a-base-backup */
+/** Chooses how a clone is built without a base backup: design/clones.md#clones-without-a-base-backup */
 
 import { errorMessage } from "../../platform/errors.js";
 import { deadlineAfter, pollUntil } from "../../platform/polling.js";

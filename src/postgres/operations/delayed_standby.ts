@@ -1,6 +1,6 @@
 /**
  * The server of a delayed observer. It never runs a walreceiver, and its replay is never awaited or resumed:
- * docs/development/promotion.md#delayed-observers
+ * design/promotion.md#delayed-observers
  */
 import type { History } from "../../core/wal/history.js";
 import { formatPosition, type Position } from "../../core/wal/position.js";

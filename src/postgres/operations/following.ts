@@ -326,7 +326,7 @@ export class Following {
       this.failedInstance = instance;
       throw error;
     };
-    // A relayed node must not receive the WAL of this node's next term (docs/development/regions.md#relays).
+    // A relayed node must not receive the WAL of this node's next term (design/regions.md#relays).
     const relayEnded = revocation.noRelaySlots === true ? Promise.resolve() : restrictRelaySlots(instance.observer, []);
     const slots = relayEnded.then(() => this.createSlots(instance, followers), fail);
     const [{ names: effectiveNames, ...end }] = await Promise.all([stop().catch(fail), slots]);

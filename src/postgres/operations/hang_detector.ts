@@ -1,4 +1,4 @@
-/** The limits after which an operation is stalled or hung: docs/development/server.md#progress-of-long-operations */
+/** The limits after which an operation is stalled or hung: design/server.md#progress-of-long-operations */
 import { CodedError } from "../../platform/errors.js";
 import { HAS_PROC, isRunning, listOwnThreads, readProcess } from "../../platform/process/proc_table.js";
 import {

@@ -1,4 +1,4 @@
-/** Runs a follower's interim receiver until its walreceiver can take over: docs/development/promotion.md#replay-lag */
+/** Runs a follower's interim receiver until its walreceiver can take over: design/promotion.md#replay-lag */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Observation } from "../../core/messages/postgres.js";
 import { followerName } from "../../core/quorum/sync_standby_names.js";

@@ -103,7 +103,7 @@ export class Leading {
     let outcome = await this.tryPromote(action, position, permitted, starting);
     if (outcome.kind === "refused" && outcome.code === "history_above") {
       // A safe start removes the history files of timelines that this node never reached:
-      // docs/development/postgres.md#trap-4
+      // design/postgres.md#trap-4
       await lifecycle.fence();
       const { position: restartedPosition } = await following.revoke();
       if (comparePositions(restartedPosition, position) !== 0)
@@ -174,7 +174,7 @@ export class Leading {
   /**
    * Creates a new cluster. The core requests this only if every node is empty, and never after data was adopted. An
    * existing directory therefore comes from an earlier bootstrap attempt by this node, and contains no ruleset:
-   * docs/development/bootstrap.md#bootstrap
+   * design/bootstrap.md#bootstrap
    */
   private async initCluster(): Promise<Position> {
     const { start, walSegmentSizeMb, localeRequirement, reportProblems, warn } = this.options;

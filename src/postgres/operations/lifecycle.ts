@@ -244,7 +244,7 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
 
   /**
    * Resolves once a server that `request` promotes accepts SQL. If it locks the sidecar out, it is restarted to restore
-   * the sidecar's role: docs/development/sessions.md#lockout
+   * the sidecar's role: design/sessions.md#lockout
    */
   async promoteStarting(server: StartingServer, request: () => Promise<void>): Promise<void> {
     this.primaryRestart = new AbortController();

@@ -1,4 +1,4 @@
-/** The steps of restarting a primary with lower parameters: docs/development/server.md#lowering-parameters */
+/** The steps of restarting a primary with lower parameters: design/server.md#lowering-parameters */
 
 import type { PrimaryRestarted } from "../../core/messages/postgres.js";
 import { type Lsn, parseLsn } from "../../core/wal/lsn.js";

@@ -1,6 +1,6 @@
 /**
  * Validates and applies parameters and authentication rules while the sidecar runs:
- * docs/development/server.md#cluster-wide-settings-on-a-node
+ * design/server.md#cluster-wide-settings-on-a-node
  */
 import type { LockedOutClients } from "../../core/messages/cluster_settings.js";
 import { sameItems } from "../../core/shallow_equal.js";

@@ -1,6 +1,6 @@
 /**
  * Background work for a standby with replay lag: waiting for replay to finish during an election, and running the
- * interim receiver afterwards (docs/development/promotion.md#replay-lag).
+ * interim receiver afterwards (design/promotion.md#replay-lag).
  */
 
 import type { Observation } from "../../core/messages/postgres.js";

@@ -1,4 +1,4 @@
-/** The WAL of a former primary whose crash recovery is deferred: docs/development/rejoining.md#wal-truncation */
+/** The WAL of a former primary whose crash recovery is deferred: design/rejoining.md#wal-truncation */
 import { join } from "node:path";
 import type { TailChecked, TailObstacle } from "../../core/messages/wal_tail.js";
 import type { RulesetRecord } from "../../core/ruleset/ruleset.js";

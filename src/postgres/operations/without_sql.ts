@@ -1,6 +1,6 @@
 /**
  * Votes, streams and is promoted while PostgreSQL accepts no SQL, using only its WAL files:
- * docs/development/elections.md#nodes-without-sql
+ * design/elections.md#nodes-without-sql
  */
 
 import { setTimeout as delay } from "node:timers/promises";
@@ -306,7 +306,7 @@ export class WithoutSql {
    */
   async forPromotion(position: Position): Promise<StartingServer | null> {
     const { beyond } = await inspectTrailingWal({ dataDir: this.dataDir, position });
-    // A start removes the history files of timelines that this node never reached: docs/development/postgres.md#trap-4
+    // A start removes the history files of timelines that this node never reached: design/postgres.md#trap-4
     if (this.server?.listening === "no" || beyond.emptyTimelines !== undefined) await this.stopServer();
     const { server, stopped } = await this.resume();
     if (comparePositions(stopped.position, position) !== 0)

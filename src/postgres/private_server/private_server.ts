@@ -1,6 +1,6 @@
 /**
  * A private server runs PostgreSQL on a directory that is not in service, such as a restored backup. It has no TCP port
- * and affects nothing outside that directory: docs/development/backups.md#private-servers
+ * and affects nothing outside that directory: design/backups.md#private-servers
  */
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";

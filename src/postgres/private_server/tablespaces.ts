@@ -1,6 +1,6 @@
 /**
  * Replaying CREATE TABLESPACE links the directory that the WAL names. That is the tablespace of the node's own server,
- * whose files a private server would then overwrite: docs/development/backups.md#private-servers
+ * whose files a private server would then overwrite: design/backups.md#private-servers
  *
  * pg_tblspc is therefore read-only while a private server runs, and PostgreSQL exits at such a record. The link is
  * created here, and the record's location is emptied for a while, so that PostgreSQL uses whatever pg_tblspc already contains.

@@ -1,6 +1,6 @@
 /**
  * Terminates the replication connections that use a member's application name without being that member. PostgreSQL
- * counts them toward the quorum, and an election does not: docs/development/postgres.md#trap-17
+ * counts them toward the quorum, and an election does not: design/postgres.md#trap-17
  */
 import type { ReportProblems } from "../../core/messages/postgres_facts.js";
 import { findSelfAckName } from "../../core/quorum/enforcement.js";

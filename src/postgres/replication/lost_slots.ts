@@ -1,4 +1,4 @@
-/** Finds the logical slots that a leader change has lost: docs/development/replication.md#user-slots */
+/** Finds the logical slots that a leader change has lost: design/replication.md#user-slots */
 
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import type { LostSlot, SlotName, SlotRecord } from "../../core/status/leaderships.js";

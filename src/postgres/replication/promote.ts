@@ -1,6 +1,6 @@
 /**
  * Promotes a revoked standby to the timeline of its term, and verifies the result:
- * docs/development/promotion.md#promotion
+ * design/promotion.md#promotion
  */
 
 import { open, rm } from "node:fs/promises";
@@ -149,7 +149,7 @@ const TAKE_OIDS = `
 /**
  * A crashed primary can have files in the next range of OIDs, and its replay would take them for those of a relation
  * that this server creates. One more OID reserves this server's own range before any client uses it:
- * docs/development/promotion.md#leftover-relation-files
+ * design/promotion.md#leftover-relation-files
  */
 async function skipOidRange(session: SqlRunner): Promise<void> {
   await session.query(TAKE_OIDS, [OIDS_PER_RECORD + 1]);
@@ -183,7 +183,7 @@ async function checkPreconditions({
   }
   if (start.receivers !== "0")
     return refused("position_moved", "a walreceiver is running; this node must be recruited again");
-  // The new history file would list a timeline that this node never reached: docs/development/postgres.md#trap-4
+  // The new history file would list a timeline that this node never reached: design/postgres.md#trap-4
   const [above] = await realHistoriesAbove(dataDir, position.timeline);
   if (above === undefined) return undefined;
   return refused(

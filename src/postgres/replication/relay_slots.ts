@@ -1,5 +1,5 @@
 /**
- * The slots through which a relay forwards WAL (docs/development/regions.md#relays). A cascading standby follows its
+ * The slots through which a relay forwards WAL (design/regions.md#relays). A cascading standby follows its
  * upstream's timeline switch unasked. A relay slot therefore belongs to one term, and without it PostgreSQL refuses to
  * stream.
  */
@@ -28,7 +28,7 @@ export function relaySlotName(id: NodeId, term: Term): string {
   return `quorate_${nameInPostgres(id)}_via${term}`;
 }
 
-/** A standby's `primary_slot_name`. Without a slot it could be counted twice (docs/development/invariants.md#h11). */
+/** A standby's `primary_slot_name`. Without a slot it could be counted twice (design/invariants.md#h11). */
 export function upstreamSlotName(self: SlotOwner, term: Term, isRelayed: boolean): string {
   return isRelayed ? relaySlotName(self.id, term) : slotName(self);
 }

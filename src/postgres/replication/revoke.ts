@@ -1,6 +1,6 @@
 /**
  * Stops a standby from receiving WAL and determines its final position:
- * docs/development/promotion.md#stopping-replication and docs/development/promotion.md#the-final-position
+ * design/promotion.md#stopping-replication and design/promotion.md#the-final-position
  */
 
 import { RECLONE_HINT } from "../../core/hints.js";
@@ -83,7 +83,7 @@ const CONFLICTS_MAX = 20;
 
 /**
  * Stops streaming replication. Clearing primary_conninfo is not enough: while replay is paused or in conflict, the
- * startup process ignores the change and the walreceiver keeps acknowledging WAL (docs/development/postgres.md#trap-6).
+ * startup process ignores the change and the walreceiver keeps acknowledging WAL (design/postgres.md#trap-6).
  * The caller must then run `finalPosition`, which confirms that the startup process has loaded the empty value.
  */
 export async function revoke({

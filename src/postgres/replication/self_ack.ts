@@ -1,6 +1,6 @@
 /**
  * Lets the primary acknowledge its own commits when it is the only remaining member
- * (docs/development/promotion.md#single-remaining-member). The sidecar connects to it as a standby.
+ * (design/promotion.md#single-remaining-member). The sidecar connects to it as a standby.
  */
 
 import { setTimeout as delay } from "node:timers/promises";

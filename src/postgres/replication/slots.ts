@@ -1,6 +1,6 @@
 /**
  * Manages the followers' physical slots. A slot allows one connection, so no follower counts twice. It also retains WAL
- * for a follower that is down: docs/development/replication.md#replication-slots
+ * for a follower that is down: design/replication.md#replication-slots
  */
 
 import { createHash } from "node:crypto";
@@ -45,7 +45,7 @@ const SQLSTATES_NOT_COPIED = [SQLSTATE_UNDEFINED_OBJECT, SQLSTATE_DUPLICATE_OBJE
 /**
  * Returns a follower's slot name, such as `quorate_n2_8f3a09c2b71d4e`. Names are unique, because `nameInPostgres` is
  * unique and an incarnation contains no `_`. A wiped node keeps its ID, so the incarnation is included to leave
- * leftover processes of its predecessor without a slot (docs/development/invariants.md#h8). A relocation
+ * leftover processes of its predecessor without a slot (design/invariants.md#h8). A relocation
  * replaces the end of the incarnation for the same reason.
  */
 export function slotName({ id, incarnation, relocation }: SlotOwner): string {

@@ -1,6 +1,6 @@
 /**
  * Reports subscriptions that can lose rows in a failover. A publisher never resends rows that the apply worker has
- * confirmed, even if the next leader lacks them: docs/development/replication.md#subscriptions
+ * confirmed, even if the next leader lacks them: design/replication.md#subscriptions
  */
 
 import type { Problem } from "../../core/messages/postgres_facts.js";

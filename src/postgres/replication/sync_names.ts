@@ -1,6 +1,6 @@
 /**
  * Changes `synchronous_standby_names` and confirms that the new value is in effect:
- * docs/development/promotion.md#changing-synchronous_standby_names
+ * design/promotion.md#changing-synchronous_standby_names
  */
 import { randomBytes } from "node:crypto";
 import { type Deadline, deadlineAfter, poll } from "../../platform/polling.js";
@@ -126,7 +126,7 @@ export async function applySyncStandbyNamesBeforePromotion(
 function rejectEmptyValue(names: string, before: string): Failed | null {
   if (names === "") return failed("synchronous_standby_names must never be empty: commits would not wait for a quorum");
   // A previously empty value takes effect late, and thousands of commits return unreplicated:
-  // docs/development/postgres.md#trap-16
+  // design/postgres.md#trap-16
   return before === ""
     ? failed(
         "synchronous_standby_names is empty, so a new value would take effect too late; PostgreSQL must be restarted " +

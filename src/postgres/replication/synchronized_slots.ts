@@ -1,6 +1,6 @@
 /**
  * Keeps logical subscribers from receiving rows that a failover would lose. From PostgreSQL 17 on, failover slots can
- * wait for physical slots: docs/development/replication.md#user-slots
+ * wait for physical slots: design/replication.md#user-slots
  */
 import { findSelfAckName } from "../../core/quorum/enforcement.js";
 import { writeAutoConf } from "../data_directory/auto_conf.js";
@@ -26,7 +26,7 @@ export function slotsToWaitFor(
   listed: readonly string[],
 ): readonly string[] | null {
   // A single remaining member acknowledges its own commits without a slot
-  // (docs/development/promotion.md#single-remaining-member).
+  // (design/promotion.md#single-remaining-member).
   if (findSelfAckName(names) !== null) return [];
   const [, need = "", followers = ""] = ANY.exec(names) ?? [];
   const streaming = walsenders

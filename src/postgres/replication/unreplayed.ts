@@ -1,4 +1,4 @@
-/** Determines the final position of a revoked standby with replay lag: docs/development/promotion.md#replay-lag */
+/** Determines the final position of a revoked standby with replay lag: design/promotion.md#replay-lag */
 import type { Lsn } from "../../core/wal/lsn.js";
 import type { Position } from "../../core/wal/position.js";
 import { readControlData } from "../data_directory/control_data.js";

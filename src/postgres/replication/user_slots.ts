@@ -1,7 +1,7 @@
 /**
  * Manages user slots on followers. Consumers such as `pg_receivewal`, Barman and CDC clients connect to the leader.
  * Each follower copies the leader's physical slots, and a former leader drops the slots that it had:
- * docs/development/replication.md#user-slots
+ * design/replication.md#user-slots
  */
 import { parseLsn } from "../../core/wal/lsn.js";
 import type { SqlRunner } from "../session/runner.js";

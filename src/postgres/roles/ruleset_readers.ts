@@ -1,4 +1,4 @@
-/** Lets a sidecar that is locked out read the rulesets as an ordinary role: docs/development/sessions.md#lockout */
+/** Lets a sidecar that is locked out read the rulesets as an ordinary role: design/sessions.md#lockout */
 import { escapeIdentifier } from "pg";
 import type { RulesetRecord } from "../../core/ruleset/ruleset.js";
 import { formatLsn, type Lsn } from "../../core/wal/lsn.js";

@@ -1,6 +1,6 @@
 /**
  * Restores the sidecar's role in single-user mode, which needs no role that can log in:
- * docs/development/sessions.md#lockout
+ * design/sessions.md#lockout
  */
 import { randomBytes } from "node:crypto";
 import { rm } from "node:fs/promises";

@@ -4,7 +4,7 @@ import type { SqlRunner } from "../session/runner.js";
 
 /**
  * A separate table, because older versions reject a ruleset with unknown fields and adding a column would block readers
- * (docs/development/replication.md#rulesets-in-the-wal).
+ * (design/replication.md#rulesets-in-the-wal).
  */
 export const FORCE_REMOVED_CREATE = `
   create table if not exists quorate.given_up (

@@ -1,7 +1,7 @@
 /**
  * Detects and removes another cluster's rulesets. Restoring its dump with `--clean` inserts them under this cluster's
  * ruleset numbers, and an election would then require that cluster's nodes:
- * docs/development/replication.md#rulesets-in-the-wal
+ * design/replication.md#rulesets-in-the-wal
  */
 import { compact } from "../../core/ruleset/effective_rulesets.js";
 import { compareNumbers, type RulesetRecord, sameRuleset } from "../../core/ruleset/ruleset.js";

@@ -1,6 +1,6 @@
 /**
  * The ruleset table, which the leader writes and every node reads. Each function handles users locking, dropping or
- * modifying it: docs/development/replication.md#rulesets-in-the-wal
+ * modifying it: design/replication.md#rulesets-in-the-wal
  */
 
 import { compareNumbers, type NodeId, type Ruleset, type RulesetRecord } from "../../core/ruleset/ruleset.js";
@@ -144,7 +144,7 @@ const RULESET_CURRENT_CREATE = `
      order by p.seq desc
      limit 1`;
 
-/** `seq` is not a sequence, whose values may repeat after a failover (docs/development/postgres.md#trap-24). */
+/** `seq` is not a sequence, whose values may repeat after a failover (design/postgres.md#trap-24). */
 const RULESET_HISTORY_CREATE = `
   create table if not exists quorate.ruleset_history (
     seq bigint primary key,

@@ -1,4 +1,4 @@
-/** Reads the rulesets as of the end of a data directory's WAL, without SQL: docs/development/replication.md#rulesets-without-sql */
+/** Reads the rulesets as of the end of a data directory's WAL, without SQL: design/replication.md#rulesets-without-sql */
 
 import type { RulesetRecord } from "../../core/ruleset/ruleset.js";
 import type { Lsn } from "../../core/wal/lsn.js";

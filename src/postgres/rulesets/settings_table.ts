@@ -1,5 +1,5 @@
 /**
- * The table of cluster-wide settings: docs/development/requests.md#cluster-wide-settings. Only the leader uses it. Rows
+ * The table of cluster-wide settings: design/requests.md#cluster-wide-settings. Only the leader uses it. Rows
  * that are invalid, or were restored from another cluster's dump, are ignored.
  */
 import * as z from "zod";

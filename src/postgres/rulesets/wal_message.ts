@@ -1,6 +1,6 @@
 /**
  * Sends rulesets through the WAL to nodes that cannot read the table:
- * docs/development/replication.md#rulesets-without-sql
+ * design/replication.md#rulesets-without-sql
  *
  * Each transaction that writes a record also emits all effective records as a logical message. Any role can emit one,
  * so the transaction authenticates it with a restore point, which only a superuser can create.

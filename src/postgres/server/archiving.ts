@@ -1,7 +1,7 @@
 /**
  * Only an established leader archives, because two nodes archiving different contents under one name would corrupt a
  * backup. On all other nodes `archive_command` is empty, which makes PostgreSQL retain unarchived segments:
- * docs/development/backups.md#wal-archiving-and-restore
+ * design/backups.md#wal-archiving-and-restore
  */
 
 import { readdir } from "node:fs/promises";

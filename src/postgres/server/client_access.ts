@@ -1,6 +1,6 @@
 /**
  * Controls client access through a managed pg_hba.conf and a reload. While access is closed, only the sidecar and the
- * followers can connect. Each change is verified by connecting as a client: docs/development/sessions.md#client-access
+ * followers can connect. Each change is verified by connecting as a client: design/sessions.md#client-access
  */
 
 import { readFile } from "node:fs/promises";
@@ -79,7 +79,7 @@ function peerLines(superuser: string, clientAccess: HbaOptions["clientAccess"]):
   ];
 }
 
-/** For a sidecar that is locked out: docs/development/sessions.md#lockout */
+/** For a sidecar that is locked out: design/sessions.md#lockout */
 function rulesetReadersLine({ replicationUser, hasPublicSocket }: HbaOptions): string {
   const method = hasPublicSocket === true ? `peer map=${SIDECAR_MAP}` : "trust";
   return `local postgres ${quoteRole(replicationUser)},${quoteRole(FEED_ROLE)} ${method}`;
@@ -172,7 +172,7 @@ export const SESSION_EXIT_MS = 300;
  *
  * Uses SIGTERM, because a backend killed with SIGKILL takes the whole server down. SIGTERM also makes a commit that is
  * waiting for its quorum visible. A leader is therefore fenced instead, or `committing` protects such sessions
- * until their commits are decided: docs/development/postgres.md#trap-19
+ * until their commits are decided: design/postgres.md#trap-19
  */
 export async function closeClientAccess(options: CloseClientAccessOptions): Promise<{ readonly ended: number }> {
   const deadline = deadlineAfter(options.deadlineMs);

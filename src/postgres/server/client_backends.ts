@@ -1,6 +1,6 @@
 /**
  * Finds client backends in the process table. A connection that has not yet sent its startup packet appears in no
- * system view, and would be admitted later: docs/development/postgres.md#trap-20
+ * system view, and would be admitted later: design/postgres.md#trap-20
  */
 import type { ProcessId } from "../../platform/process/proc_table.js";
 import { HAS_PROC, listChildren } from "../../platform/process/proc_table.js";

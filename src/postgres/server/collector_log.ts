@@ -1,4 +1,4 @@
-/** Reads the files of PostgreSQL's logging collector: docs/development/server.md#server-log */
+/** Reads the files of PostgreSQL's logging collector: design/server.md#server-log */
 import { constants } from "node:fs";
 import { open, readdir, stat } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";

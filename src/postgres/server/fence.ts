@@ -1,6 +1,6 @@
 /**
  * Fences PostgreSQL by terminating every process of a data directory, whichever sidecar started it. Also implements a
- * clean shutdown and cleanup after a kill. docs/development/server.md#fencing
+ * clean shutdown and cleanup after a kill. design/server.md#fencing
  */
 
 import { rm } from "node:fs/promises";
@@ -49,7 +49,7 @@ export interface FenceOptions {
  * Terminates all processes of the server and resolves when none remains. Idempotent.
  *
  * A commit that is waiting for its quorum must never become visible:
- * - SIGQUIT is used because SIGTERM cancels the wait and exposes the commit (docs/development/postgres.md#trap-19).
+ * - SIGQUIT is used because SIGTERM cancels the wait and exposes the commit (design/postgres.md#trap-19).
  * - Backends are killed before the postmaster, because a backend that detects its death stops waiting and exposes the
  *   commit for a few milliseconds. The postmaster is stopped meanwhile, so that it cannot fork.
  */

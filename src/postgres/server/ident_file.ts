@@ -1,6 +1,6 @@
 /**
  * The generated pg_ident.conf of a running server: Quorate's own maps, then the user's lines.
- * docs/development/sessions.md#public-sockets
+ * design/sessions.md#public-sockets
  */
 import { writeFileDurably } from "../../platform/durable_files.js";
 import { errorMessage } from "../../platform/errors.js";

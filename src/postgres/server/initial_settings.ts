@@ -1,7 +1,7 @@
 /**
  * initdb records its own values, such as max_connections = 100, in pg_control. Every start is a standby start, which
  * requires at least the recorded values, so lower ones must be recorded beforehand:
- * docs/development/server.md#safe-start
+ * design/server.md#safe-start
  */
 
 import { join } from "node:path";

@@ -72,7 +72,7 @@ const OPEN_OPTIONS: Readonly<Record<Purpose, OpenOptions>> = {
 };
 
 /**
- * A running PostgreSQL server and its sidecar sessions: docs/development/sessions.md#sidecar-sessions. Emits `gone` once
+ * A running PostgreSQL server and its sidecar sessions: design/sessions.md#sidecar-sessions. Emits `gone` once
  * if the server exits unexpectedly. Emits `reachable` with false when it appears to be exiting, a few milliseconds
  * before that is certain, and with true when a session has reconnected.
  */

@@ -3,7 +3,7 @@
  *
  * The postmaster and all backends inherit the open file, so it cannot be replaced while they run. A pipe would block
  * them whenever no process reads it. The sidecar therefore copies the file and truncates it in place, which works
- * because PostgreSQL appends (docs/development/server.md#server-log).
+ * because PostgreSQL appends (design/server.md#server-log).
  */
 
 import { constants } from "node:fs";

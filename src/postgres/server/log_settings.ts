@@ -1,4 +1,4 @@
-/** The parameters that determine where the server log goes: docs/development/server.md#server-log */
+/** The parameters that determine where the server log goes: design/server.md#server-log */
 import { lookUp } from "../../core/lookup.js";
 
 type Settings = Readonly<Record<string, string>>;

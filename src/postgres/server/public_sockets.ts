@@ -1,6 +1,6 @@
 /**
  * Chooses the directories of `postgres.socket_dirs` in which PostgreSQL creates a socket. One unusable directory would
- * make the start fail, so it is left out: docs/development/sessions.md#public-sockets
+ * make the start fail, so it is left out: design/sessions.md#public-sockets
  */
 import { access, constants, lstat, readFile, rm } from "node:fs/promises";
 import { connect } from "node:net";

@@ -1,4 +1,4 @@
-/** The only code that starts the node's server: docs/development/server.md#safe-start */
+/** The only code that starts the node's server: design/server.md#safe-start */
 
 import { open, readFile, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
@@ -80,7 +80,7 @@ const PROBE_TIMEOUT_MS = 10_000;
  * client can read or write, even if the directory belonged to a primary or crashed during promotion. Rejects if a
  * server is already running there. After a failed start no process is left running.
  *
- * The only exception is `asPrimary`: docs/development/server.md#lowering-parameters
+ * The only exception is `asPrimary`: design/server.md#lowering-parameters
  */
 export async function safeStart(options: SafeStartOptions): Promise<Started> {
   options.fenced?.throwIfAborted();
@@ -228,7 +228,7 @@ async function prepareAccess(
 }
 
 /**
- * Without standby.signal, a server that crashed during promotion restarts writable: docs/development/postgres.md#trap-5
+ * Without standby.signal, a server that crashed during promotion restarts writable: design/postgres.md#trap-5
  */
 async function writeStandbySignal(dataDir: string, user: OsUser): Promise<void> {
   const path = join(dataDir, "standby.signal");

@@ -1,6 +1,6 @@
 /**
  * Builds the server's command line. Mandatory parameters go there, because neither ALTER SYSTEM nor a reload can
- * override it: docs/development/server.md#managed-parameters
+ * override it: design/server.md#managed-parameters
  */
 
 import { release } from "node:os";
@@ -13,7 +13,7 @@ import { logCommandLine, withLogDestination } from "./log_settings.js";
 
 /**
  * A value that no follower satisfies. synchronous_standby_names must never be empty:
- * docs/development/postgres.md#trap-16
+ * design/postgres.md#trap-16
  */
 export const NO_SYNC_STANDBY = 'ANY 1 ("quorate_nobody")';
 

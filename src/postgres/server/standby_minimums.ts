@@ -1,6 +1,6 @@
 /**
  * A hot standby needs `max_connections` and four related parameters at least as high as they were when its WAL was
- * written: docs/development/server.md#lowering-parameters
+ * written: design/server.md#lowering-parameters
  */
 
 import type { ControlData } from "../data_directory/control_data.js";

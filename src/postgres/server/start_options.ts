@@ -15,7 +15,7 @@ export interface SafeStartOptions {
   readonly stateDir: string;
   readonly port: number;
   readonly listenAddresses: readonly string[];
-  /** Ignores `listenAddresses` for this start: docs/development/rejoining.md#tcp-listener */
+  /** Ignores `listenAddresses` for this start: design/rejoining.md#tcp-listener */
   readonly withoutListener?: boolean;
   /** The server answers every login with SQLSTATE 57P03, and the start lasts until a promotion. */
   readonly withoutHotStandby?: boolean;

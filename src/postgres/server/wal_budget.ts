@@ -1,4 +1,4 @@
-/** Derives the limits on retained WAL from the disk: docs/development/replication.md#wal-budget. Performs no I/O. */
+/** Derives the limits on retained WAL from the disk: design/replication.md#wal-budget. Performs no I/O. */
 
 import { MB } from "../../platform/format.js";
 

@@ -1,4 +1,4 @@
-/** Decides which retained WAL is released, in order of cost: docs/development/replication.md#wal-budget. Performs no I/O. */
+/** Decides which retained WAL is released, in order of cost: design/replication.md#wal-budget. Performs no I/O. */
 
 import { MB } from "../../platform/format.js";
 import { DEFAULT_MAX_WAL_BYTES, SLOT_SEGMENTS_MIN, type WalFacts, type WalLimits, walLimits } from "./wal_budget.js";

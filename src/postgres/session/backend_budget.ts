@@ -1,4 +1,4 @@
-/** Limits the backends that a sidecar occupies on one server: docs/development/sessions.md#connection-budget */
+/** Limits the backends that a sidecar occupies on one server: design/sessions.md#connection-budget */
 
 import { deadlineAfter, pollUntil } from "../../platform/polling.js";
 import { type StarvationProbe, withTimeoutUnlessStarved } from "../../platform/scheduling/starvation.js";

@@ -1,4 +1,4 @@
-/** TLS options for connections to another node's server: docs/development/replication.md#replication-tls */
+/** TLS options for connections to another node's server: design/replication.md#replication-tls */
 import type { ClientConfig } from "pg";
 
 /** The connection must use TLS. A clone's child process receives this as JSON. */

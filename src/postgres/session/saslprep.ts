@@ -1,4 +1,4 @@
-/** See docs/development/sessions.md#password-normalization */
+/** See design/sessions.md#password-normalization */
 import { type CodePoints, loadTables, type Tables } from "./saslprep_library.cjs";
 
 let loadedTables: Tables | undefined;

@@ -1,5 +1,5 @@
 /**
- * Manages the server's Unix socket directory: docs/development/server.md#unix-socket
+ * Manages the server's Unix socket directory: design/server.md#unix-socket
  *
  * It is in the state directory, out of reach of temporary file cleaners. If that path is too long for a socket address
  * or contains a comma, a symbolic link in the temporary directory points to it. PostgreSQL needs the link only at

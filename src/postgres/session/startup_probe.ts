@@ -1,6 +1,6 @@
 /**
  * Sends a startup packet as a client would and reads the first response. A reload of pg_hba.conf reports no result, so
- * this is how the sidecar verifies client access: docs/development/sessions.md#client-access
+ * this is how the sidecar verifies client access: design/sessions.md#client-access
  */
 
 import { connect, type Socket } from "node:net";

@@ -1,4 +1,4 @@
-/** The stored evidence of corrupt pages, and its findings: docs/development/clones.md#corrupt-pages */
+/** The stored evidence of corrupt pages, and its findings: design/clones.md#corrupt-pages */
 
 import * as z from "zod";
 import { reinitHint } from "../../core/hints.js";

@@ -1,6 +1,6 @@
 /**
  * Keeps the evidence of corrupt pages until all pages of the node have been verified:
- * docs/development/clones.md#corrupt-pages. It only reads the data, and starts no action.
+ * design/clones.md#corrupt-pages. It only reads the data, and starts no action.
  */
 
 import { stat } from "node:fs/promises";

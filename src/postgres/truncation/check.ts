@@ -1,6 +1,6 @@
 /**
  * Proves that the WAL after a branch point has left nothing in a data directory that recovery would not overwrite:
- * docs/development/wal-truncation.md
+ * design/wal-truncation.md
  */
 import { join } from "node:path";
 import { formatLsn } from "../../core/wal/lsn.js";

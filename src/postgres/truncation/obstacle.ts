@@ -2,7 +2,7 @@ import type { Lsn } from "../../core/wal/lsn.js";
 import type { Position } from "../../core/wal/position.js";
 import type { ControlData } from "../data_directory/control_data.js";
 
-/** Why a tail cannot be truncated. The codes: docs/development/wal-truncation.md#obstacles */
+/** Why a tail cannot be truncated. The codes: design/wal-truncation.md#obstacles */
 export interface TailObstacle {
   readonly code: string;
   readonly detail: string;

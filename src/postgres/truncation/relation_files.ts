@@ -88,7 +88,7 @@ async function fileObstacle(
 /**
  * The leader assigns the OIDs that the tail reserved again. A file with such a number can exist although its record was
  * never flushed, and replay would use it with its contents. If the tail reserved none, such a file is in the range that
- * the leader skipped: docs/development/promotion.md#leftover-relation-files
+ * the leader skipped: design/promotion.md#leftover-relation-files
  */
 export async function newFileObstacle(context: CheckContext, { oidLimits }: TailEffects): Promise<TailObstacle | null> {
   if (oidLimits.length === 0) return null;

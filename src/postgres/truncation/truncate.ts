@@ -1,4 +1,4 @@
-/** Ends the WAL of a stopped former primary at a branch point: docs/development/wal-truncation.md#the-truncation */
+/** Ends the WAL of a stopped former primary at a branch point: design/wal-truncation.md#the-truncation */
 import { link, lstat, mkdir, open, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Lsn } from "../../core/wal/lsn.js";

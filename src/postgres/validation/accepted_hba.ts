@@ -38,7 +38,7 @@ const TRIED = "# Quorate tries the lines below; nobody gets as far as that.";
 
 /**
  * Determines which `postgres.hba` lines PostgreSQL accepts. One invalid line makes it ignore a reload and load no rules
- * at the next start: docs/development/sessions.md#client-access
+ * at the next start: design/sessions.md#client-access
  */
 export class AcceptedHba {
   private known: Outcome | null | undefined;

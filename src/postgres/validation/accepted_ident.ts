@@ -1,4 +1,4 @@
-/** Applies the user name maps that PostgreSQL accepts: docs/development/sessions.md#public-sockets */
+/** Applies the user name maps that PostgreSQL accepts: design/sessions.md#public-sockets */
 import { join, resolve } from "node:path";
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import { errorMessage } from "../../platform/errors.js";

@@ -40,7 +40,7 @@ interface CachedResult {
 
 /**
  * Determines the settings with which PostgreSQL starts: the configured ones that it accepts, and the last working value
- * for each rejected one: docs/development/server.md#parameter-validation
+ * for each rejected one: design/server.md#parameter-validation
  *
  * Settings are validated whenever an input changes. A start needs no separate validation. Rejected settings are
  * searched for only if it fails with settings that have never worked.

@@ -1,6 +1,6 @@
 /**
  * Validates a configuration by starting PostgreSQL as far as possible without data:
- * docs/development/server.md#parameter-validation
+ * design/server.md#parameter-validation
  *
  * For a runtime-computed parameter, `postgres -C` reads all settings, loads the libraries and opens the TLS files
  * before it exits. It refuses a data directory with a running server, so it gets a temporary one.

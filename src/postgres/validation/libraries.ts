@@ -1,4 +1,4 @@
-/** Validates session libraries and the parameters of extensions: docs/development/server.md#parameter-validation */
+/** Validates session libraries and the parameters of extensions: design/server.md#parameter-validation */
 import type { Refused } from "./find_rejected.js";
 import { type Part, settingValue } from "./parts.js";
 

@@ -1,6 +1,6 @@
 /**
  * Determines which connected clients could not connect again under other pg_hba.conf rules. Performs no I/O. In case of
- * doubt a client is reported: docs/development/server.md#cluster-wide-settings-on-a-node
+ * doubt a client is reported: design/server.md#cluster-wide-settings-on-a-node
  */
 import { BlockList, isIPv4 } from "node:net";
 import type { LockedOutClients } from "../../core/messages/cluster_settings.js";

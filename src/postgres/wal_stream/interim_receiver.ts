@@ -1,6 +1,6 @@
 /**
  * Streams from the leader into `pg_wal` while PostgreSQL cannot run a walreceiver:
- * docs/development/elections.md#replay-lag
+ * design/elections.md#replay-lag
  */
 import { setTimeout as delay } from "node:timers/promises";
 import type { NodeId } from "../../core/ruleset/ruleset.js";

@@ -1,6 +1,6 @@
 /**
  * Writes streamed WAL into a running standby's `pg_wal`, as its walreceiver would:
- * docs/development/promotion.md#replay-lag
+ * design/promotion.md#replay-lag
  */
 import { constants } from "node:fs";
 import { copyFile, type FileHandle, open, rename, rm } from "node:fs/promises";
@@ -88,7 +88,7 @@ export class PgWalSink implements WalSink {
 
   /**
    * The new timeline's first segment gets its name only when it is complete up to the switch point
-   * (docs/development/postgres.md#trap-2, docs/development/postgres.md#trap-3).
+   * (design/postgres.md#trap-2, design/postgres.md#trap-3).
    */
   branch({ timeline }: History, switchPoint: Lsn, file: Buffer): Promise<void> {
     return this.storing(async () => {

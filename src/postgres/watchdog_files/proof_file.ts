@@ -1,6 +1,6 @@
 /**
  * The file in which the failsafe process leaves its newest proof for the watchdog and the sidecar:
- * docs/development/server.md#failsafe-process. It is in memory and has no name, so no disk can delay it.
+ * design/server.md#failsafe-process. It is in memory and has no name, so no disk can delay it.
  *
  * It holds the line `UNTIL KEY JSON` twice. A write is not atomic, so a reader accepts only two equal lines. Sidecars of
  * different versions share the file during an upgrade.

@@ -1,4 +1,4 @@
-/** No step runs during a write of the state file, so a timer reports it: docs/development/detection.md#slow-work */
+/** No step runs during a write of the state file, so a timer reports it: design/detection.md#slow-work */
 
 import type { NodeStatus } from "../../core/messages/nodes.js";
 import type { Ports } from "../../core/ports.js";

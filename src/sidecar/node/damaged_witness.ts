@@ -1,4 +1,4 @@
-/** Lets a witness start despite corrupt files in its state directory: docs/development/rejoining.md#damaged-witness */
+/** Lets a witness start despite corrupt files in its state directory: design/rejoining.md#damaged-witness */
 
 import { copyFile, mkdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -12,7 +12,7 @@ import { parseState } from "../state_files/state_format.js";
 
 /**
  * Without its state file, the witness is a new incarnation, which counts only once a leader has added it
- * (docs/development/invariants.md#h8). Its WAL stays in place. The leader sends the passwords again.
+ * (design/invariants.md#h8). Its WAL stays in place. The leader sends the passwords again.
  */
 export async function setCorruptStateAside(node: Pick<NodeConfig, "data_dir">, stateDir: string): Promise<void> {
   const corrupt = (await isStateTorn(stateDir)) ? [STATE_FILE_NAME] : [];

@@ -1,4 +1,4 @@
-/** Connects to the PostgreSQL port of a leader that sends no status: docs/development/detection.md#transient-faults */
+/** Connects to the PostgreSQL port of a leader that sends no status: design/detection.md#transient-faults */
 
 import { nextHostProbe } from "../../core/detector/contact.js";
 import type { NodeId } from "../../core/ruleset/node_names.js";

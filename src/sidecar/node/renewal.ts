@@ -1,5 +1,5 @@
 /**
- * Replaces a node's incarnation, in steps that survive a crash: docs/development/regions.md#returning-nodes
+ * Replaces a node's incarnation, in steps that survive a crash: design/regions.md#returning-nodes
  *
  * The running sidecar only writes a marker. The next one sets the data aside, replaces the state file and removes the
  * marker, before it starts anything.

@@ -1,4 +1,4 @@
-/** The login of a backup tool that connects to the local server: docs/development/sessions.md#sessions-of-programs */
+/** The login of a backup tool that connects to the local server: design/sessions.md#sessions-of-programs */
 import { errorMessage } from "../../platform/errors.js";
 import { RepositoryError, type ToolLogin } from "../../postgres/backup_repository/repository.js";
 import { readDataMajorVersionSync } from "../../postgres/binaries/selection.js";

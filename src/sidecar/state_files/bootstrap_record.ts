@@ -1,6 +1,6 @@
 /**
  * The record that a node's cluster has been bootstrapped. It is outside `data_dir`, because a node whose disk is missing
- * or wiped needs it: docs/development/bootstrap.md#bootstrap-record
+ * or wiped needs it: design/bootstrap.md#bootstrap-record
  */
 
 import { lstat, mkdir } from "node:fs/promises";

@@ -1,4 +1,4 @@
-/** The sidecar's side of the failsafe process: docs/development/server.md#failsafe-process */
+/** The sidecar's side of the failsafe process: design/server.md#failsafe-process */
 
 import { writeFile } from "node:fs/promises";
 import type { Server as Socket } from "node:net";

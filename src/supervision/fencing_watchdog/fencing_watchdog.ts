@@ -1,8 +1,8 @@
 /**
  * The fencing watchdog: a child process that suspends or stops PostgreSQL when neither this sidecar nor the failsafe
  * process renews its deadline. It also writes the restart record when the sidecar dies. It outlives the sidecar, and the next
- * sidecar replaces it. See docs/development/leases.md#fencing-watchdog for when it fires, and
- * docs/development/server.md#fencing-watchdog for the implementation.
+ * sidecar replaces it. See design/leases.md#fencing-watchdog for when it fires, and
+ * design/server.md#fencing-watchdog for the implementation.
  *
  * Either process suspends a primary whose lease has expired, but only the watchdog resumes it. A sidecar that stalled
  * between its decision and SIGCONT would otherwise resume a server that has been replaced.

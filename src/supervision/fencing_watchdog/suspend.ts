@@ -1,4 +1,4 @@
-/** Stops and continues the processes of a server, without any disk access: docs/development/server.md#suspension */
+/** Stops and continues the processes of a server, without any disk access: design/server.md#suspension */
 
 import { deadlineAfter } from "../../platform/polling.js";
 import { isRunning, isStopped, listChildren, type ProcessId, signal } from "../../platform/process/proc_table.js";

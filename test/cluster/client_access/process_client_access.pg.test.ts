@@ -88,7 +88,7 @@ describe("client access", () => {
     await expect(instance.client()).rejects.toThrow(/pg_hba.conf/);
   });
 
-  it("terminates a connection that has sent no startup packet: docs/development/postgres.md#trap-20", async () => {
+  it("terminates a connection that has sent no startup packet: design/postgres.md#trap-20", async () => {
     await openClientAccess(accessOptions());
     const before = new Set(listChildren(running.pid).map(({ pid }) => pid));
     const idleSocket = connect({ host: "127.0.0.1", port: instance.port });

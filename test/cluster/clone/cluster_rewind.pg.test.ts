@@ -44,7 +44,7 @@ describe("a diverged former leader rejoins with pg_rewind", NEEDS_REWIND, () => 
     await cluster.untilStatus("all nodes to vote", ({ nodes }) => nodes.every(({ voter }) => voter));
     expect(existsSync(rewindMarkerPath(join(cluster.node(victim).dataDir, "pgdata")))).toBe(false);
     // A leader needs the history files of all timelines up to its own, because followers request them:
-    // docs/development/postgres.md#trap-10
+    // design/postgres.md#trap-10
     const { leader } = await cluster.untilHealthy();
     expect(await historiesOf(cluster, victim)).toEqual(expect.arrayContaining(await historiesOf(cluster, leader)));
     await load.stopAndVerify();

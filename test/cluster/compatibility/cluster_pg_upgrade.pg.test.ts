@@ -46,7 +46,7 @@ async function run(cluster: TestCluster, ...args: readonly string[]): Promise<vo
 
 /**
  * With or without Quorate, pg_upgrade 18.6 fails on a column option that 15.20 adds:
- * docs/development/migration.md#restoring-a-schema
+ * design/migration.md#restoring-a-schema
  */
 const REMOVE_COLUMN_VERSIONS = "update pg_attribute set attoptions = null where attoptions::text like '%pg_attver%'";
 

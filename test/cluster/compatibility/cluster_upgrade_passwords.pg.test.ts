@@ -1,4 +1,4 @@
-/** Version 0.5.0 normalized every password: docs/development/sessions.md#password-normalization */
+/** Version 0.5.0 normalized every password: design/sessions.md#password-normalization */
 import { Client } from "pg";
 import { expect, test } from "vitest";
 import { openSession, WRONG_PASSWORD } from "../../../src/features/feed/sessions.js";

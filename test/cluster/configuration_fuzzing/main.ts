@@ -1,6 +1,6 @@
 /**
  * `npm run test:world` generates random PostgreSQL installations (worlds) and checks that each works without Quorate.
- * It then bootstraps or adopts a cluster and runs failovers and other operations. docs/development/testing.md lists the
+ * It then bootstraps or adopts a cluster and runs failovers and other operations. design/testing.md lists the
  * options. The last line of output is `N passed, N failed`.
  */
 import { existsSync } from "node:fs";

@@ -1,5 +1,5 @@
 /**
- * A node loses WAL that it acknowledged: docs/development/rejoining.md#lost-wal
+ * A node loses WAL that it acknowledged: design/rejoining.md#lost-wal
  * @module-tag gate
  */
 

@@ -1,4 +1,4 @@
-/** A node takes part with the WAL on its disk, whatever replay does: docs/development/elections.md#nodes-without-sql */
+/** A node takes part with the WAL on its disk, whatever replay does: design/elections.md#nodes-without-sql */
 
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";

@@ -123,7 +123,7 @@ async function untilUndone(cluster: TestCluster, statement: string, undo: string
   return async () => cluster.queryValue(await cluster.untilLeader(), undo);
 }
 
-/** The backoff allows actions at 0, 1 and 5 minutes: docs/development/invariants.md#i19 */
+/** The backoff allows actions at 0, 1 and 5 minutes: design/invariants.md#i19 */
 function actionsAllowedIn(ms: number): number {
   return [0, 1, 5, 21].filter((minutes) => ms >= minutes * 60_000).length;
 }

@@ -1,4 +1,4 @@
-/** docs/development/promotion.md#analyze-after-a-promotion */
+/** design/promotion.md#analyze-after-a-promotion */
 import { readFile, writeFile } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";

@@ -1,4 +1,4 @@
-/** Hot standby cannot begin during a transaction with many subtransactions: docs/development/postgres.md#trap-27 */
+/** Hot standby cannot begin during a transaction with many subtransactions: design/postgres.md#trap-27 */
 
 import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";

@@ -1,4 +1,4 @@
-/** docs/development/promotion.md#analyze-after-a-promotion */
+/** design/promotion.md#analyze-after-a-promotion */
 import { expect, onTestFinished, test, vi } from "vitest";
 import { StatisticsRefresher } from "../../../src/postgres/monitoring/statistics_refresher.js";
 import { Instance as Postgres } from "../../../src/postgres/server/instance.js";

@@ -67,7 +67,7 @@ describe("a follower connects before its leader is promoted", () => {
     expect(sender?.pid).not.toBe(pid);
   });
 
-  it("creating the first segment would crash a lagging follower: docs/development/postgres.md#trap-3", async () => {
+  it("creating the first segment would crash a lagging follower: design/postgres.md#trap-3", async () => {
     const { lsn } = await n2.position();
     await n2.promote(3n, { followers: ["n4"] });
     const behind = await cluster.node("n4");

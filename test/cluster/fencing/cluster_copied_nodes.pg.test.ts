@@ -1,4 +1,4 @@
-/** Nodes start from copies of their `data_dir`: docs/development/rejoining.md#conditional-votes */
+/** Nodes start from copies of their `data_dir`: design/rejoining.md#conditional-votes */
 import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { rename, rm, writeFile } from "node:fs/promises";

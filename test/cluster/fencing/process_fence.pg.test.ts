@@ -17,7 +17,7 @@ describe("fencing", () => {
     await instance.destroy();
   });
 
-  it("kills busy and frozen sessions, and is idempotent: docs/development/postgres.md#trap-21", async () => {
+  it("kills busy and frozen sessions, and is idempotent: design/postgres.md#trap-21", async () => {
     const running = await instance.start();
     const session = await instance.session(running);
     await instance.promote(session);
@@ -86,7 +86,7 @@ describe("fencing", () => {
     await instance.start();
   });
 
-  it("never exposes a waiting commit, unlike SIGTERM: docs/development/postgres.md#trap-19", async () => {
+  it("never exposes a waiting commit, unlike SIGTERM: design/postgres.md#trap-19", async () => {
     const running = await instance.start();
     const session = await instance.session(running);
     await instance.promote(session);

@@ -421,7 +421,7 @@ export class TestCluster {
     return { ...status, leader };
   }
 
-  /** Checks in the logs of all nodes that no term had two promotions: docs/development/invariants.md#i3 */
+  /** Checks in the logs of all nodes that no term had two promotions: design/invariants.md#i3 */
   expectOneLeaderPerTerm(): void {
     for (const mark of ["promoted", "established"]) {
       const terms = this.logs()

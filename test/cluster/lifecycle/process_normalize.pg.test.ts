@@ -33,7 +33,7 @@ describe("normalization and safe start of PostgreSQL", () => {
     return row?.standby;
   }
 
-  it("restarts as a standby after a crash during promotion: docs/development/postgres.md#trap-5", async () => {
+  it("restarts as a standby after a crash during promotion: design/postgres.md#trap-5", async () => {
     const running = await instance.start();
     const session = await instance.session(running);
     session.query("SELECT pg_promote(false)").catch(() => undefined);
@@ -55,7 +55,7 @@ describe("normalization and safe start of PostgreSQL", () => {
     expect(await inRecovery()).toBe(true);
   });
 
-  it("removes placeholder history files that block startup: docs/development/postgres.md#trap-11", async () => {
+  it("removes placeholder history files that block startup: design/postgres.md#trap-11", async () => {
     await instance.start();
     await fence({ dataDir: instance.dataDir });
     const placeholder = async (timeline: number): Promise<void> => {
@@ -132,7 +132,7 @@ describe("normalization and safe start of PostgreSQL", () => {
     }
   }
 
-  it("discards a timeline without records and keeps acknowledged WAL: docs/development/postgres.md#trap-2", async () => {
+  it("discards a timeline without records and keeps acknowledged WAL: design/postgres.md#trap-2", async () => {
     const { segment, bytes, switchOffset } = await forkTimeline();
     const before = await readControlData(other.dataDir);
     expect(before.checkpointTimeline).toBe(2n);

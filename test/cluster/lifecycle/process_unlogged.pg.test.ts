@@ -1,4 +1,4 @@
-/** docs/development/server.md#unlogged-relations */
+/** design/server.md#unlogged-relations */
 import { existsSync } from "node:fs";
 import { appendFile, mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";

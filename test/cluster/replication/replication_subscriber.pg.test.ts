@@ -1,5 +1,5 @@
 /** @module-tag gate */
-/** Tests which rows a subscribing cluster has after a failover: docs/development/replication.md#subscriptions */
+/** Tests which rows a subscribing cluster has after a failover: design/replication.md#subscriptions */
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { listProc } from "../../../src/local_cluster/proc_files.js";
 import { SUBSCRIPTIONS } from "../../../src/postgres/replication/subscription_problems.js";

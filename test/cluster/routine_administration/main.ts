@@ -1,6 +1,6 @@
 /**
  * `npm run test:year` runs a year's routine administration on a cluster under load, in an order determined by a seed,
- * with a failover after each scenario. docs/development/testing.md lists the options. The last line of output is `N
+ * with a failover after each scenario. design/testing.md lists the options. The last line of output is `N
  * passed, N failed`.
  */
 

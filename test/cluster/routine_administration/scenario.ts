@@ -2,7 +2,7 @@ import type { Rng } from "../../simulation/world/prng.js";
 import type { YearCluster } from "./cluster.js";
 import type { YearLoad } from "./load.js";
 
-/** The category of a scenario, as listed in docs/development/testing.md#routine-administration-tests. */
+/** The category of a scenario, as listed in design/testing.md#routine-administration-tests. */
 export type Kind = 1 | 2 | 3 | 4 | 5 | 6 | 7;
 
 /** The environment of a running scenario. */

@@ -1,4 +1,4 @@
-/** What the sidecars do with a former primary's last WAL: docs/development/rejoining.md#wal-truncation */
+/** What the sidecars do with a former primary's last WAL: design/rejoining.md#wal-truncation */
 
 import { execFileSync } from "node:child_process";
 import { open, readFile, rename } from "node:fs/promises";

@@ -1,6 +1,6 @@
 /**
  * Former primaries rejoin one cluster again and again, and must equal the other standby page by page:
- * docs/development/testing.md#wal-truncation
+ * design/testing.md#wal-truncation
  */
 import { afterAll, beforeEach, expect, test } from "vitest";
 import { chooseOsUser } from "../../../src/platform/process/os_user.js";

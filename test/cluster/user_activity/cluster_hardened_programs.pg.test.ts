@@ -1,4 +1,4 @@
-/** Tests the programs that Quorate starts on a hardened cluster: docs/development/sessions.md#sessions-of-programs */
+/** Tests the programs that Quorate starts on a hardened cluster: design/sessions.md#sessions-of-programs */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, type TestContext, test, vi } from "vitest";

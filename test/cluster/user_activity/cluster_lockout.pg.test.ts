@@ -1,4 +1,4 @@
-/** Tests the loss of the sidecar's superusers: docs/development/sessions.md#lockout */
+/** Tests the loss of the sidecar's superusers: design/sessions.md#lockout */
 import { chmod, mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";

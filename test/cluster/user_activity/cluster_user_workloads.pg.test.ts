@@ -1,4 +1,4 @@
-/** Locks and connections of database users: docs/development/sessions.md#sidecar-sessions */
+/** Locks and connections of database users: design/sessions.md#sidecar-sessions */
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { HOST } from "../../../src/local_cluster/plan.js";

@@ -1,4 +1,4 @@
-/** What the package and its unit do for a busy host: docs/development/detection.md#overload */
+/** What the package and its unit do for a busy host: design/detection.md#overload */
 import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
 import type { ConnectTarget } from "../../../src/local_cluster/client.js";

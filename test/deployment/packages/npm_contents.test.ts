@@ -44,7 +44,7 @@ describe("the package", () => {
   }, 120_000);
 
   test("contains every file that the README and the docs link to", () => {
-    const pages = [...packed].filter((path) => /^(docs\/.*|[A-Z]+)\.md$/.test(path));
+    const pages = [...packed].filter((path) => /^(docs\/.*|design\/.*|[A-Z]+)\.md$/.test(path));
     expect(pages).toContain("docs/installation/install.md");
     const links = pages.flatMap((page) => linksOf(page).map((target) => ({ page, target })));
     expect(links.filter(({ target }) => !packed.has(target))).toEqual([]);

@@ -1,5 +1,5 @@
 /**
- * Checks the invariants (docs/development/invariants.md#invariants) across the cluster, with access to every disk.
+ * Checks the invariants (design/invariants.md#invariants) across the cluster, with access to every disk.
  * Acknowledged commits, rows visible to clients and the first records of established leaders must all lie on one WAL
  * history. The checker stores the end of that history and compares each new position with it.
  */

@@ -1,4 +1,4 @@
-/** Checks I13 (docs/development/invariants.md#i13) against a ledger of requests and of the versions that nodes use. */
+/** Checks I13 (design/invariants.md#i13) against a ledger of requests and of the versions that nodes use. */
 import type { ChangeSettingsResult, SettingsVersion } from "../../../src/core/messages/cluster_settings.js";
 import type { Machine } from "../world/machine.js";
 import type { Tip } from "../world/wal.js";

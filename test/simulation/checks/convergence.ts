@@ -84,7 +84,7 @@ function reportsReason(set: readonly Machine[]): boolean {
   );
 }
 
-/** A server listens exactly if it accepts clients: docs/development/rejoining.md#tcp-listener */
+/** A server listens exactly if it accepts clients: design/rejoining.md#tcp-listener */
 function stopsClients({ loop, postgres }: Machine): boolean {
   const config = loop?.state.config;
   if (config === undefined || config.timings.rejectMs === 0 || config.witness === true) return false;
@@ -120,7 +120,7 @@ function follows(machine: Machine, leader: Machine, ruleset: Ruleset): boolean {
   const otherObservers = served.filter(({ id }) => id !== machine.id && !ruleset.members.some((m) => m.id === id));
   if (!wiped && otherObservers.length >= OBSERVERS_MAX) return true;
   const state = machine.loop?.state;
-  // A node in no ruleset that promised a higher term waits for that term (docs/development/membership.md#adding-nodes).
+  // A node in no ruleset that promised a higher term waits for that term (design/membership.md#adding-nodes).
   const leaderTerm = leader.loop?.state.volatile.leading?.term ?? 0n;
   if (!isMember && state !== undefined && state.durable.promise.term > leaderTerm) return true;
   return state?.volatile.following?.leader === leader.id && state.volatile.postgres.streaming;

@@ -50,7 +50,7 @@ export class Durability {
   /**
    * The rulesets in effect at a WAL position. A decided marker supersedes earlier rulesets once it is durable under the
    * new one, or immediately for a leader that was elected with the marker in its WAL
-   * (docs/development/membership.md#the-decided-mark).
+   * (design/membership.md#the-decided-mark).
    */
   effectiveRulesetsAt(tip: Tip, leader: Machine): Ruleset[] {
     return rulesetsInEffect(this.recordsFor(tip, leader), (marker) => {
@@ -67,7 +67,7 @@ export class Durability {
 
   /**
    * A ruleset that a recruitment proved void is void even before the leader writes the record
-   * (docs/development/membership.md#voiding-a-change). The proof is correct only if no node ever marked it decided.
+   * (design/membership.md#voiding-a-change). The proof is correct only if no node ever marked it decided.
    */
   private recordsFor(tip: Tip, leader: Machine): readonly RulesetRecord[] {
     const records = rulesetsOf(tip);

@@ -1,5 +1,5 @@
 /**
- * An independent implementation of the quorum rules (docs/development/elections.md#sufficient-recruitments) that
+ * An independent implementation of the quorum rules (design/elections.md#sufficient-recruitments) that
  * enumerates all members. It shares no code with the core, so it can detect mistakes there.
  */
 

@@ -4,7 +4,7 @@ import type { World } from "../world/world.js";
 
 /**
  * How long a frozen server may serve reads after resuming, before it can be fenced
- * (docs/development/server.md#fencing).
+ * (design/server.md#fencing).
  */
 const THAW_US = 31_000;
 

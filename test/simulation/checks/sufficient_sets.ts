@@ -119,7 +119,7 @@ function canCatchUp(candidate: Machine, source: Machine, walOf: WalOf): boolean 
   return replication.slots.retainsWalFrom(candidate.id, lsnOf(log)) && witnessWal.covers(lsnOf(log));
 }
 
-/** Whether the candidate must rebuild itself from a backup: docs/development/elections.md#stranded-wal */
+/** Whether the candidate must rebuild itself from a backup: design/elections.md#stranded-wal */
 function canRestore(candidate: Machine, source: Machine, walOf: WalOf): boolean {
   const { world } = candidate;
   if (!world.config.hasBackups || !source.witness || rulesetsOf(walOf(candidate)).length === 0) return false;

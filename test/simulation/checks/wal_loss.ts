@@ -1,4 +1,4 @@
-/** A follower loses WAL that it acknowledged, and the leader reboots (docs/development/rejoining.md#lost-wal). */
+/** A follower loses WAL that it acknowledged, and the leader reboots (design/rejoining.md#lost-wal). */
 
 import { isRecordEnd } from "../../../src/core/wal/known_positions.js";
 import type { WalLoss } from "../schedule/config.js";

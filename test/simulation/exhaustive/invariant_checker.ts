@@ -15,7 +15,7 @@ type Fact =
   | { readonly kind: "acknowledged" | "established"; readonly term: bigint; readonly record: Wal };
 
 /**
- * Checks the invariants (docs/development/invariants.md#invariants) across the cluster after each step. The core itself
+ * Checks the invariants (design/invariants.md#invariants) across the cluster after each step. The core itself
  * asserts I5, I10 and everything else that a single node can check.
  */
 export class InvariantChecker {

@@ -158,7 +158,7 @@ export class Successors {
         this.explain ? `${id} receives ${record.lsn} of ${receiver.leader}@${receiver.term}` : "",
       );
     // An ack in flight during a recruitment is equivalent to one delivered just before it
-    // (docs/development/invariants.md#h10).
+    // (design/invariants.md#h10).
     if ((leader.postgres.acknowledged[id] ?? 0n) < log.lsn)
       this.add(
         from,

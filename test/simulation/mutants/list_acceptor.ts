@@ -9,7 +9,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/self.ts",
     find: "config.initial.founded === true ||\n",
     replace: "",
-    why: "A node configured with `founded: true` neither starts nor joins a bootstrap (docs/development/bootstrap.md#bootstrap)",
+    why: "A node configured with `founded: true` neither starts nor joins a bootstrap (design/bootstrap.md#bootstrap)",
     script: "bootstrap_refused_by_founded_setting.txt",
   },
   {
@@ -17,7 +17,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "  if (request.bootstrapping && isBootstrapDisabled(ctx))\n",
     replace: "  if (false)\n",
-    why: "A node configured with `founded: true` rejects a bootstrap that started before the setting was added (docs/development/bootstrap.md#bootstrap)",
+    why: "A node configured with `founded: true` rejects a bootstrap that started before the setting was added (design/bootstrap.md#bootstrap)",
     script: "bootstrap_refused_by_founded_setting.txt",
   },
   {
@@ -25,7 +25,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/self.ts",
     find: "(durable.sawCluster === true && (!durable.hadData || durable.adopting != null))",
     replace: "false",
-    why: "A node that observed the cluster before it had data does not bootstrap (docs/development/bootstrap.md#bootstrap)",
+    why: "A node that observed the cluster before it had data does not bootstrap (design/bootstrap.md#bootstrap)",
     script: "bootstrap_refused_after_seeing_cluster.txt",
   },
   {
@@ -33,7 +33,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "`);\n  if (request.term < promise.term)",
     replace: "`);\n  if (Boolean(0))",
-    why: "A promise never decreases (docs/development/invariants.md#i5)",
+    why: "A promise never decreases (design/invariants.md#i5)",
     script: "same_attempt_repeated.txt",
   },
   {
@@ -41,7 +41,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "  if (lookUp(ctx.volatile.peers, from.node)?.lostPromise === true)\n",
     replace: "  if (false)\n",
-    why: "A node restored from a snapshot is a non-voter, even in an election that it coordinates (docs/development/rejoining.md#restored-and-foreign-data)",
+    why: "A node restored from a snapshot is a non-voter, even in an election that it coordinates (design/rejoining.md#restored-and-foreign-data)",
     script: "restored_starts_no_election.txt",
   },
   {
@@ -49,7 +49,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "if (!sameAttempt(promise.attempt, request.attempt))",
     replace: "if (false)",
-    why: "A node accepts only one attempt per term (docs/development/elections.md#recruitment)",
+    why: "A node accepts only one attempt per term (design/elections.md#recruitment)",
     script: "same_attempt_repeated.txt",
   },
   {
@@ -57,7 +57,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/messages/nodes.ts",
     find: "a.node === b.node && a.nonce === b.nonce;",
     replace: "a.node === b.node;",
-    why: "A restarted coordinator makes a new attempt with a different nonce (docs/development/invariants.md#h4)",
+    why: "A restarted coordinator makes a new attempt with a different nonce (design/invariants.md#h4)",
     script: "promote_elsewhere_or_twice.txt",
   },
   {
@@ -65,7 +65,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: 'stepDown(ctx, "higher_promise",',
     replace: 'if (Boolean(0)) stepDown(ctx, "higher_promise",',
-    why: "A leader that promises a higher term is fenced (docs/development/elections.md#recruitment)",
+    why: "A leader that promises a higher term is fenced (design/elections.md#recruitment)",
     script: "member_promised_higher.txt",
   },
   {
@@ -73,7 +73,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "  takeOverAdoptedData(ctx);\n  ctx.set({ following: null });",
     replace: "  takeOverAdoptedData(ctx);",
-    why: "A follower that promises a higher term stops following (docs/development/elections.md#recruitment)",
+    why: "A follower that promises a higher term stops following (design/elections.md#recruitment)",
     script: "bootstrap_node_dies_before_first_record.txt",
   },
   {
@@ -81,7 +81,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "  ctx.persist({ promise: { term: request.term, attempt: request.attempt } });\n  if (request.restores",
     replace: "  if (request.restores",
-    why: "The promise is persisted before any response that depends on it (docs/development/invariants.md#i5)",
+    why: "The promise is persisted before any response that depends on it (design/invariants.md#i5)",
     script: "all_restarted_at_once.txt",
   },
   {
@@ -90,7 +90,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     find: "  if (postgres.op !== null) return null;\n",
     replace:
       "  if (postgres.op !== null) return { ...NO_WAL, position: postgres.position, rulesets: postgres.rulesets };\n",
-    why: "A node reports its position only after fencing, when it is final (docs/development/invariants.md#h10)",
+    why: "A node reports its position only after fencing, when it is final (design/invariants.md#h10)",
     script: "response_to_older_attempt.txt",
   },
   {
@@ -98,7 +98,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "rulesets: local.rulesets ?? [],",
     replace: "rulesets: ctx.before.postgres.rulesets,",
-    why: "A node reports the rulesets as of its reported position (docs/development/invariants.md#h6)",
+    why: "A node reports the rulesets as of its reported position (design/invariants.md#h6)",
     script: "h6_rulesets_as_of_the_position.txt",
   },
   {
@@ -106,7 +106,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "          voter: hasVote(ctx),",
     replace: "          voter: !ctx.durable.nonVoter,",
-    why: "A node that has lost its data is a non-voter (docs/development/rejoining.md#restored-and-foreign-data)",
+    why: "A node that has lost its data is a non-voter (design/rejoining.md#restored-and-foreign-data)",
     script: "lost_data_response_does_not_count.txt",
   },
   {
@@ -114,7 +114,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "if (promise.term !== request.term || !sameAttempt(promise.attempt, request.attempt))",
     replace: "if (promise.term > request.term)",
-    why: "A candidate accepts Promote only for the term and attempt that it promised (docs/development/elections.md#promotion)",
+    why: "A candidate accepts Promote only for the term and attempt that it promised (design/elections.md#promotion)",
     script: "promote_elsewhere_or_twice.txt",
   },
   {
@@ -122,7 +122,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "if (promise.term !== request.term || !sameAttempt(promise.attempt, request.attempt))",
     replace: "if (promise.term !== request.term)",
-    why: "A candidate rejects Promote from an attempt that lost the term (docs/development/invariants.md#i3)",
+    why: "A candidate rejects Promote from an attempt that lost the term (design/invariants.md#i3)",
     script: "promote_elsewhere_or_twice.txt",
   },
   {
@@ -130,7 +130,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "  if (promotionStarted >= request.term)\n",
     replace: "  if (promotionStarted > request.term)\n",
-    why: "A node starts at most one promotion per term (docs/development/elections.md#promotion)",
+    why: "A node starts at most one promotion per term (design/elections.md#promotion)",
     script: "promoted_once_per_term.txt",
   },
   {
@@ -138,7 +138,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "ctx.persist({ promotionStarted: request.term, bootstrapping: ",
     replace: "ctx.persist({ bootstrapping: ",
-    why: "A candidate persists the start of a promotion before starting it (docs/development/elections.md#promotion)",
+    why: "A candidate persists the start of a promotion before starting it (design/elections.md#promotion)",
     script: "all_restarted_at_once.txt",
   },
   {
@@ -146,7 +146,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "if (following !== null && following.term >= request.term)",
     replace: "if (following !== null && following.term > request.term)",
-    why: "A node that follows the leader of a term is not promoted in that term (docs/development/invariants.md#i3)",
+    why: "A node that follows the leader of a term is not promoted in that term (design/invariants.md#i3)",
     script: "promoted_only_at_the_newest_position.txt",
   },
   {
@@ -154,7 +154,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "if (comparePositions(local.position, request.position) !== 0)",
     replace: "if (Boolean(0) && comparePositions(local.position, request.position) !== 0)",
-    why: "A candidate is promoted only at exactly the highest position (docs/development/invariants.md#h14)",
+    why: "A candidate is promoted only at exactly the highest position (design/invariants.md#h14)",
     script: "promoted_only_at_the_newest_position.txt",
   },
   {
@@ -162,7 +162,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: 'if (runsInitdb && ctx.postgres.data === "present" && ctx.durable.bootstrapping === TERM_NONE) {',
     replace: "if (false) {",
-    why: "initdb never runs over existing data. Only the bootstrap node may discard its own WAL that has no ruleset (docs/development/bootstrap.md#bootstrap)",
+    why: "initdb never runs over existing data. Only the bootstrap node may discard its own WAL that has no ruleset (design/bootstrap.md#bootstrap)",
     script: "bootstrap_over_data_refused.txt",
   },
   {
@@ -170,7 +170,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "other);\n  if (request.term < promise.term)",
     replace: "other);\n  if (Boolean(0))",
-    why: "A node rejects Follow for a term below its promise (docs/development/elections.md#promotion)",
+    why: "A node rejects Follow for a term below its promise (design/elections.md#promotion)",
     script: "h3_late_follow.txt",
   },
   {
@@ -178,7 +178,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "    ctx.persist({ promise: { term: request.term, attempt: request.attempt } });\n  const { restoreTerm",
     replace: "    ctx.persist({});\n  const { restoreTerm",
-    why: "A follower persists its raised promise before it follows (docs/development/invariants.md#h3)",
+    why: "A follower persists its raised promise before it follows (design/invariants.md#h3)",
     script: "candidate_dies_before_promoting.txt",
   },
   {
@@ -186,7 +186,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "following.leader !== request.leader)",
     replace: "Boolean(0))",
-    why: "A follower rejects a second leader of the same term (docs/development/invariants.md#i3)",
+    why: "A follower rejects a second leader of the same term (design/invariants.md#i3)",
     script: "one_leader_per_term.txt",
   },
   {
@@ -194,7 +194,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "if (request.leader === ctx.self || (leading !== null && leading.term === request.term))",
     replace: "if (false)",
-    why: "A leader follows no other node in its own term (docs/development/invariants.md#i3)",
+    why: "A leader follows no other node in its own term (design/invariants.md#i3)",
     script: "one_leader_per_term.txt",
   },
   {
@@ -202,7 +202,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "if (request.memberIncarnation !== ctx.durable.incarnation) {",
     replace: "if (false) {",
-    why: "A wiped node does not follow under its old name, because the leader would count its acks (docs/development/invariants.md#h8)",
+    why: "A wiped node does not follow under its old name, because the leader would count its acks (design/invariants.md#h8)",
     script: "h8_wiped_node.txt",
   },
   {
@@ -210,7 +210,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "!rightsOf(standing).mayFollow",
     replace: '!rightsOf(standing).mayFollow && standing !== "data_lost"',
-    why: "A node that has lost its data does not follow, because the leader would count its acks (docs/development/rejoining.md#restored-and-foreign-data)",
+    why: "A node that has lost its data does not follow, because the leader would count its acks (design/rejoining.md#restored-and-foreign-data)",
     script: "data_lost_while_following.txt",
   },
   {
@@ -218,7 +218,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/self.ts",
     find: "  if (local === null || from.systemIdentifier === null || local === from.systemIdentifier) return null;\n",
     replace: "  return null;\n",
-    why: "A message from a node with another system identifier does not change the promise (docs/development/rejoining.md#restored-and-foreign-data)",
+    why: "A message from a node with another system identifier does not change the promise (design/rejoining.md#restored-and-foreign-data)",
     script: "foreign_cluster_ignored.txt",
   },
   {
@@ -226,7 +226,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "ctx.postgres.clone?.witnessHistory === undefined || request.restores === true",
     replace: "false",
-    why: "Promising a higher term cancels a clone from an older leader (docs/development/rejoining.md#rejoining)",
+    why: "Promising a higher term cancels a clone from an older leader (design/rejoining.md#rejoining)",
     script: "clone_cancelled_by_a_higher_term.txt",
   },
   {
@@ -234,7 +234,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "  if (ctx.postgres.clone !== null && ctx.postgres.clone.term !== request.term) cancelClone(ctx);\n",
     replace: "",
-    why: "Follow for a higher term cancels a clone from an older leader (docs/development/rejoining.md#rejoining)",
+    why: "Follow for a higher term cancels a clone from an older leader (design/rejoining.md#rejoining)",
     script: "clone_cancelled_by_follow.txt",
   },
   {
@@ -242,7 +242,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: 'if (ctx.postgres.clone === null || ctx.postgres.op?.what === "swap") return;',
     replace: "if (ctx.postgres.clone === null) return;",
-    why: "During a data directory swap, a node responds with the position of either the old data or the clone (docs/development/rejoining.md#rejoining)",
+    why: "During a data directory swap, a node responds with the position of either the old data or the clone (design/rejoining.md#rejoining)",
     script: "recruited_during_the_first_swap.txt",
   },
   {
@@ -250,7 +250,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/acceptor/reverted_snapshot.ts",
     find: "    ...(isNewCopy ? { conditionalVote: true } : { nonVoter: true }),\n",
     replace: "",
-    why: "A node that detects that it was restored persists that it is a non-voter (docs/development/rejoining.md#restored-and-foreign-data)",
+    why: "A node that detects that it was restored persists that it is a non-voter (design/rejoining.md#restored-and-foreign-data)",
     script: "restored_without_status.txt",
   },
   {
@@ -258,7 +258,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "          voter: hasVote(ctx),",
     replace: '          voter: hasVote(ctx) || standingOf(ctx) === "catching_up",',
-    why: "A restored node promises, but reports that it is a non-voter (docs/development/rejoining.md#restored-and-foreign-data)",
+    why: "A restored node promises, but reports that it is a non-voter (design/rejoining.md#restored-and-foreign-data)",
     script: "restored_without_status.txt",
   },
   {
@@ -266,7 +266,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "!rightsOf(standing).mayLead",
     replace: '!rightsOf(standing).mayLead && standing !== "catching_up"',
-    why: "A node that detects after its recruitment that it was restored is not promoted (docs/development/rejoining.md#restored-and-foreign-data)",
+    why: "A node that detects after its recruitment that it was restored is not promoted (design/rejoining.md#restored-and-foreign-data)",
     script: "restored_is_not_promoted.txt",
   },
   {
@@ -274,7 +274,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/acceptor/reverted_snapshot.ts",
     find: " || postgres.flushLsn < end.lsn) return;",
     replace: ") return;",
-    why: "A non-voter votes again only after flushing all WAL that its leader had reported (docs/development/rejoining.md#rejoining)",
+    why: "A non-voter votes again only after flushing all WAL that its leader had reported (design/rejoining.md#rejoining)",
     script: "restored_streams_and_lags.txt",
   },
   {
@@ -282,7 +282,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/acceptor/reverted_snapshot.ts",
     find: "    promise: isBehindPromise ? { term: observed.term, attempt: null } : promise,\n",
     replace: "",
-    why: "A restored node reinstates the promise that its peers observed (docs/development/rejoining.md#restored-and-foreign-data)",
+    why: "A restored node reinstates the promise that its peers observed (design/rejoining.md#restored-and-foreign-data)",
     script: "restored_from_snapshot.txt",
   },
   {
@@ -290,7 +290,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/state/durable.ts",
     find: "return a.term === b.term && a.sidecarStart === b.sidecarStart;",
     replace: "return a.term === b.term;",
-    why: "A restored node is detected even if it follows in the same term whose promise it lost (docs/development/rejoining.md#restored-and-foreign-data)",
+    why: "A restored node is detected even if it follows in the same term whose promise it lost (design/rejoining.md#restored-and-foreign-data)",
     script: "restored_follows_again.txt",
   },
 ];

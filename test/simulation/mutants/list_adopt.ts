@@ -7,7 +7,7 @@ export const ADOPT_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/adoption.ts",
     find: "if (adopts !== systemIdentifier)",
     replace: "if (false)",
-    why: "Without an operator's request, no recruitment modifies an unmanaged server (docs/development/bootstrap.md#bootstrap-from-existing-data)",
+    why: "Without an operator's request, no recruitment modifies an unmanaged server (design/bootstrap.md#bootstrap-from-existing-data)",
     script: "adopt_refused.txt",
   },
   {
@@ -15,7 +15,7 @@ export const ADOPT_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/decide.ts",
     find: "newest.includes(m.id) && ",
     replace: "",
-    why: "The node with the newest adopted data is the first leader (docs/development/bootstrap.md#bootstrap-from-existing-data)",
+    why: "The node with the newest adopted data is the first leader (design/bootstrap.md#bootstrap-from-existing-data)",
     script: "adopt_empty_nodes_clone.txt",
   },
   {
@@ -23,7 +23,7 @@ export const ADOPT_MUTANTS: readonly Mutant[] = [
     file: "src/core/standby/reports.ts",
     find: "const position = counts || hasRuleset ? report.position : POSITION_EMPTY;",
     replace: "const position = (hadData && adopting == null) || hasRuleset ? report.position : POSITION_EMPTY;",
-    why: "Adopted data counts even though its WAL has no ruleset, or initdb would replace it (docs/development/bootstrap.md#bootstrap-from-existing-data)",
+    why: "Adopted data counts even though its WAL has no ruleset, or initdb would replace it (design/bootstrap.md#bootstrap-from-existing-data)",
     script: "adopt_power_lost.txt",
   },
   {
@@ -31,7 +31,7 @@ export const ADOPT_MUTANTS: readonly Mutant[] = [
     file: "src/core/standby/standby_manager.ts",
     find: "if (ctx.durable.adopting != null && !contains(following.ready.history, finalPosition.position))\n      return reportDivergedAdoption(ctx, following.leader);",
     replace: "",
-    why: "Adopted data that diverges from the leader's is never replaced by a clone (docs/development/bootstrap.md#bootstrap-from-existing-data)",
+    why: "Adopted data that diverges from the leader's is never replaced by a clone (design/bootstrap.md#bootstrap-from-existing-data)",
     script: "adopted_data_is_never_replaced.txt",
   },
   {
@@ -39,7 +39,7 @@ export const ADOPT_MUTANTS: readonly Mutant[] = [
     file: "src/core/detector/peers.ts",
     find: "if ((hadData && adopting == null) || sawCluster === true) return;",
     replace: "if (hadData || sawCluster === true) return;",
-    why: "Adopted data bootstraps only one cluster (docs/development/bootstrap.md#bootstrap-from-existing-data)",
+    why: "Adopted data bootstraps only one cluster (design/bootstrap.md#bootstrap-from-existing-data)",
     script: "adopted_data_bootstraps_once.txt",
   },
   {
@@ -47,7 +47,7 @@ export const ADOPT_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/adoption.ts",
     find: "if (primary && coordinator !== config.self)",
     replace: "if (false)",
-    why: "A primary is adopted only by its own node (docs/development/bootstrap.md#bootstrap-from-existing-data)",
+    why: "A primary is adopted only by its own node (design/bootstrap.md#bootstrap-from-existing-data)",
     script: "adopt_checked_again.txt",
   },
 ];

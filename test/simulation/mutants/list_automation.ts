@@ -1,8 +1,8 @@
 import type { Mutant } from "./mutant.js";
 
 const BACKOFF = "src/core/automation/backoff.ts";
-const POLICY = "docs/development/detection.md#backoff-of-automatic-actions";
-const RECORDS = "docs/development/elections.md#a-leader-that-cannot-write";
+const POLICY = "design/detection.md#backoff-of-automatic-actions";
+const RECORDS = "design/elections.md#a-leader-that-cannot-write";
 
 /** Guards that keep automatic actions from making a fault worse. */
 export const AUTOMATION_MUTANTS: readonly Mutant[] = [
@@ -11,7 +11,7 @@ export const AUTOMATION_MUTANTS: readonly Mutant[] = [
     file: BACKOFF,
     find: "if (hasPassed(ctx, actedMs, waitMs)) return true;",
     replace: "if (hasPassed(ctx, actedMs)) return true;",
-    why: "One fault costs a bounded number of disruptive actions (docs/development/invariants.md#i19)",
+    why: "One fault costs a bounded number of disruptive actions (design/invariants.md#i19)",
     script: "backoff_recurring_fault.txt",
   },
   {
@@ -19,7 +19,7 @@ export const AUTOMATION_MUTANTS: readonly Mutant[] = [
     file: "src/core/step.ts",
     find: "    receiveActionRecords(ctx, status);\n",
     replace: "    void receiveActionRecords;\n",
-    why: "A fault that returns on the successor continues the backoff (docs/development/invariants.md#i19)",
+    why: "A fault that returns on the successor continues the backoff (design/invariants.md#i19)",
     script: "backoff_recurring_fault.txt",
   },
   {
@@ -51,7 +51,7 @@ export const AUTOMATION_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/client_path.ts",
     find: " && isPartial !== true",
     replace: " && isPartial !== null",
-    why: "An action is no wider than its fault (docs/development/detection.md#client-path-probes)",
+    why: "An action is no wider than its fault (design/detection.md#client-path-probes)",
     script: "client_path_partial.txt",
   },
   {
@@ -59,7 +59,7 @@ export const AUTOMATION_MUTANTS: readonly Mutant[] = [
     file: "src/core/standby/reports.ts",
     find: " && report.isOnlyTablespace !== true",
     replace: "",
-    why: "An action is no wider than its fault (docs/development/detection.md#full-disks)",
+    why: "An action is no wider than its fault (design/detection.md#full-disks)",
     script: "full_disk_hands_over.txt",
   },
   {
@@ -67,7 +67,7 @@ export const AUTOMATION_MUTANTS: readonly Mutant[] = [
     file: "src/core/operations/switchover.ts",
     find: "FOLLOWERS_REPORT_MS = 1_000",
     replace: "FOLLOWERS_REPORT_MS = 0",
-    why: "Disks that fill together cause no switchover (docs/development/detection.md#full-disks)",
+    why: "Disks that fill together cause no switchover (design/detection.md#full-disks)",
     script: "full_disk_hands_over.txt",
   },
   {
@@ -75,7 +75,7 @@ export const AUTOMATION_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/leader.ts",
     find: "mayWrite && !awaitsProposal(leading);",
     replace: 'mayWrite && (leading.lateProposal !== "due" || !awaitsProposal(leading));',
-    why: "A ruleset is decided only once a quorum has its proposal (docs/development/invariants.md#i7)",
+    why: "A ruleset is decided only once a quorum has its proposal (design/invariants.md#i7)",
     script: "record_refused.txt",
   },
   {
@@ -91,7 +91,7 @@ export const AUTOMATION_MUTANTS: readonly Mutant[] = [
     file: "src/core/standby/clone_retry.ts",
     find: "walRate * LOAD_DROP_FACTOR < lagRate",
     replace: "walRate * LOAD_DROP_FACTOR < -lagRate",
-    why: "A backoff ends with its cause (docs/development/rejoining.md#rejoining)",
+    why: "A backoff ends with its cause (design/rejoining.md#rejoining)",
     script: "clone_backoff_ends_with_load.txt",
   },
   {
@@ -99,7 +99,7 @@ export const AUTOMATION_MUTANTS: readonly Mutant[] = [
     file: "src/core/standby/clone_retry.ts",
     find: "walRate * LOAD_DROP_FACTOR < lagRate",
     replace: "walRate * LOAD_DROP_FACTOR > -lagRate",
-    why: "A backoff lasts while its cause does (docs/development/rejoining.md#rejoining)",
+    why: "A backoff lasts while its cause does (design/rejoining.md#rejoining)",
     script: "clone_backoff_ends_with_load.txt",
   },
   {
@@ -107,7 +107,7 @@ export const AUTOMATION_MUTANTS: readonly Mutant[] = [
     file: "src/core/standby/clone_retry.ts",
     find: "NO_TOLERANCE_FACTOR * timings",
     replace: "9 * NO_TOLERANCE_FACTOR * timings",
-    why: "A backoff is short while no failure is tolerated (docs/development/rejoining.md#rejoining)",
+    why: "A backoff is short while no failure is tolerated (design/rejoining.md#rejoining)",
     script: "clone_backoff_limit.txt",
   },
   {
@@ -115,7 +115,7 @@ export const AUTOMATION_MUTANTS: readonly Mutant[] = [
     file: "src/core/standby/clone_retry.ts",
     find: "return retryDelayMs(",
     replace: "return 99 * retryDelayMs(",
-    why: "Commits do not wait for a backoff (docs/development/rejoining.md#rejoining)",
+    why: "Commits do not wait for a backoff (design/rejoining.md#rejoining)",
     script: "clone_backoff_limit.txt",
   },
   {
@@ -123,7 +123,7 @@ export const AUTOMATION_MUTANTS: readonly Mutant[] = [
     file: "src/core/standby/rewind.ts",
     find: " && !facts.clonesKeepFailing",
     replace: "",
-    why: "A node whose clones keep failing rewinds (docs/development/rejoining.md#rejoining)",
+    why: "A node whose clones keep failing rewinds (design/rejoining.md#rejoining)",
     script: "clone_tries_other_ways.txt",
   },
   {
@@ -131,7 +131,7 @@ export const AUTOMATION_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/recovery_need.ts",
     find: "{ ...reply, walFrom }",
     replace: "{ ...reply, walFrom: 0n * walFrom }",
-    why: "A standby that cannot catch up is no faster candidate (docs/development/rejoining.md#rejoining)",
+    why: "A standby that cannot catch up is no faster candidate (design/rejoining.md#rejoining)",
     script: "truncation_only_candidate.txt",
   },
 ];

@@ -4,7 +4,7 @@ const CATCH_UP = "src/core/acceptor/catch_up.ts";
 const OWN_TERM = "src/core/coordinator/own_term.ts";
 
 /**
- * Guards of catch-up from an ineligible node (docs/development/elections.md#candidate-selection), and of leaders that
+ * Guards of catch-up from an ineligible node (design/elections.md#candidate-selection), and of leaders that
  * cannot make progress in their term.
  */
 export const CATCH_UP_MUTANTS: readonly Mutant[] = [
@@ -13,7 +13,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     file: CATCH_UP,
     find: "const promised = promise.term === request.term && sameAttempt(promise.attempt, request.attempt);",
     replace: "const promised = promise !== null;",
-    why: "The candidate and the source take part in a catch-up only if both have promised this attempt (docs/development/invariants.md#h14)",
+    why: "The candidate and the source take part in a catch-up only if both have promised this attempt (design/invariants.md#h14)",
     script: "catch_up_from_ineligible.txt",
   },
   {
@@ -21,7 +21,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     file: CATCH_UP,
     find: "const promised = promise.term === request.term && sameAttempt(promise.attempt, request.attempt);",
     replace: "const promised = promise.term === request.term;",
-    why: "A promise to another attempt of the same term does not permit a catch-up (docs/development/invariants.md#h14)",
+    why: "A promise to another attempt of the same term does not permit a catch-up (design/invariants.md#h14)",
     script: "catch_up_from_ineligible.txt",
   },
   {
@@ -29,7 +29,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     file: CATCH_UP,
     find: "  if (isPromised && following === null && leading === null && !stopping) return;\n",
     replace: "  return;\n",
-    why: "A newer promise ends a catch-up (docs/development/invariants.md#h14)",
+    why: "A newer promise ends a catch-up (design/invariants.md#h14)",
     script: "catch_up_interrupted.txt",
   },
   {
@@ -37,7 +37,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     file: CATCH_UP,
     find: '    ctx.background({ kind: "cancel_catch_up" });\n',
     replace: "",
-    why: "A node that has promised a higher term receives no more WAL for an older attempt (docs/development/invariants.md#i5)",
+    why: "A node that has promised a higher term receives no more WAL for an older attempt (design/invariants.md#i5)",
     script: "catch_up_interrupted.txt",
   },
   {
@@ -45,7 +45,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     file: CATCH_UP,
     find: "if (comparePositions(local.position, request.position) !== 0)",
     replace: "if (Boolean(0) && comparePositions(local.position, request.position) !== 0)",
-    why: "The candidate itself verifies that it has reached exactly the highest position (docs/development/invariants.md#h14)",
+    why: "The candidate itself verifies that it has reached exactly the highest position (design/invariants.md#h14)",
     script: "catch_up_short.txt",
   },
   {
@@ -53,7 +53,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     file: CATCH_UP,
     find: "  if (promotionStarted >= request.term)\n",
     replace: "  if (false)\n",
-    why: "A node that started a promotion in this term is no longer at a position of an earlier term (docs/development/elections.md#promotion)",
+    why: "A node that started a promotion in this term is no longer at a position of an earlier term (design/elections.md#promotion)",
     script: "catch_up_requested_late.txt",
   },
   {
@@ -61,7 +61,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/decide.ts",
     find: "(source !== null && isEmptyPosition(answer.position))",
     replace: "Boolean(source)",
-    why: "If only ineligible nodes have the highest position, an eligible node catches up and leads (docs/development/elections.md#candidate-selection)",
+    why: "If only ineligible nodes have the highest position, an eligible node catches up and leads (design/elections.md#candidate-selection)",
     script: "catch_up_from_ineligible.txt",
   },
   {
@@ -69,7 +69,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     file: "src/core/coordinator/catching_up.ts",
     find: "  if (source === null) return sendPromote(ctx, recruiting, proposal);\n",
     replace: "  if (source !== undefined) return sendPromote(ctx, recruiting, proposal);\n",
-    why: "The coordinator promotes a lagging candidate only after its catch-up (docs/development/elections.md#candidate-selection)",
+    why: "The coordinator promotes a lagging candidate only after its catch-up (design/elections.md#candidate-selection)",
     script: "catch_up_from_ineligible.txt",
   },
   {
@@ -77,7 +77,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/lease.ts",
     find: "if (!notMember || leading === null",
     replace: "if (Boolean(1) || !notMember || leading === null",
-    why: "A leader that is not in the new ruleset steps down when it learns of its successor (docs/development/invariants.md#i9)",
+    why: "A leader that is not in the new ruleset steps down when it learns of its successor (design/invariants.md#i9)",
     script: "partitioned_leader_removed.txt",
   },
   {
@@ -85,7 +85,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     file: OWN_TERM,
     find: "  if (!hasPassed(ctx, sinceMs)) return null;\n  return selfSuspicion(\n",
     replace: "  if (Boolean(1) || !hasPassed(ctx, sinceMs)) return null;\n  return selfSuspicion(\n",
-    why: "A leader that cannot become established starts another election, because another node may be able to (docs/development/elections.md#establishing-a-leader)",
+    why: "A leader that cannot become established starts another election, because another node may be able to (design/elections.md#establishing-a-leader)",
     script: "bootstrap_node_never_established.txt",
   },
   {
@@ -93,7 +93,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     file: OWN_TERM,
     find: " ?? markerCannotBecomeDurable(ctx, leading);",
     replace: ";",
-    why: "A leader whose decided marker cannot reach the old members starts an election, which the nodes with the marker decide (docs/development/membership.md#the-decided-mark)",
+    why: "A leader whose decided marker cannot reach the old members starts an election, which the nodes with the marker decide (design/membership.md#the-decided-mark)",
     script: "change_marker_without_old_quorum.txt",
   },
   {
@@ -101,7 +101,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     file: OWN_TERM,
     find: "return refusedByAMember(ctx, leading) ?? neverEstablished",
     replace: "return neverEstablished",
-    why: "A leader that a member permanently rejects starts an election for a higher term (docs/development/detection.md#failure-detection)",
+    why: "A leader that a member permanently rejects starts an election for a higher term (design/detection.md#failure-detection)",
     script: "h3_quorums_per_leader.txt",
   },
   {
@@ -109,7 +109,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/progress.ts",
     find: "    if (hasPassed(ctx, progress.walWaitingSinceMs, detectMs * factor",
     replace: "    if (hasPassed(ctx, progress.walWaitingSinceMs, 1e12 * factor",
-    why: "A leader steps down if its quorum LSN stalls while WAL is waiting for acks (docs/development/detection.md#failure-detection)",
+    why: "A leader steps down if its quorum LSN stalls while WAL is waiting for acks (design/detection.md#failure-detection)",
     script: "progress_cut_from_followers.txt",
   },
   {
@@ -117,7 +117,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/progress.ts",
     find: "    if (!isObserved) return;",
     replace: "    void isObserved;",
-    why: "Only a new observation shows that the quorum is stalled (docs/development/detection.md#failure-detection)",
+    why: "Only a new observation shows that the quorum is stalled (design/detection.md#failure-detection)",
     script: "progress_old_observation.txt",
   },
   {
@@ -125,7 +125,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/progress.ts",
     find: "leading.flushLsn <= leading.quorumLsn)",
     replace: "leading.flushLsn < 0n)",
-    why: "A heartbeat waits for a quorum only once it is observed (docs/development/detection.md#failure-detection)",
+    why: "A heartbeat waits for a quorum only once it is observed (design/detection.md#failure-detection)",
     script: "progress_old_observation.txt",
   },
   {
@@ -133,7 +133,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/leadership.ts",
     find: " || yieldsToElection(ctx);",
     replace: ";",
-    why: "A leader that stepped down for a stall does not vote while the others can elect a successor (docs/development/detection.md#failure-detection)",
+    why: "A leader that stepped down for a stall does not vote while the others can elect a successor (design/detection.md#failure-detection)",
     script: "stalled_leader_yields_to_replay.txt",
   },
   {
@@ -141,7 +141,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     file: "src/core/coordinator/coordinator.ts",
     find: " || yieldsToElection(ctx))",
     replace: ")",
-    why: "A leader that stepped down for a stall does not outbid the election of its successor (docs/development/detection.md#failure-detection)",
+    why: "A leader that stepped down for a stall does not outbid the election of its successor (design/detection.md#failure-detection)",
     script: "stalled_leader_yields_to_replay.txt",
   },
   {
@@ -149,7 +149,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/progress.ts",
     find: "  ctx.set({ progress: { ...progress, unresponsiveSinceMs: nowMs - ms } });\n",
     replace: "",
-    why: "A leader whose PostgreSQL is unresponsive steps down, even if no waiting WAL was observed (docs/development/detection.md#failure-detection)",
+    why: "A leader whose PostgreSQL is unresponsive steps down, even if no waiting WAL was observed (design/detection.md#failure-detection)",
     script: "progress_postgres_hangs.txt",
   },
   {
@@ -157,7 +157,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     file: "src/core/coordinator/catching_up.ts",
     find: " ? [] : lastCatchUps.failed;",
     replace: " ? [] : [];",
-    why: "A catch-up that keeps failing is reported, and repeated only every two minutes (docs/development/elections.md#candidate-selection)",
+    why: "A catch-up that keeps failing is reported, and repeated only every two minutes (design/elections.md#candidate-selection)",
     script: "catch_up_keeps_failing.txt",
   },
 ];

@@ -1,13 +1,13 @@
 import type { Mutant } from "./mutant.js";
 
-/** Guards of ruleset changes (docs/development/membership.md#ruleset-changes). */
+/** Guards of ruleset changes (design/membership.md#ruleset-changes). */
 export const CHANGE_MUTANTS: readonly Mutant[] = [
   {
     name: "no-joint-quorum",
     file: "src/core/leader/change/change.ts",
     find: "const effectiveRulesets = [leading.ruleset, target];",
     replace: "const effectiveRulesets = [leading.ruleset];",
-    why: "During a change, a commit needs a quorum of both the old and the new ruleset (docs/development/membership.md#joint-consensus)",
+    why: "During a change, a commit needs a quorum of both the old and the new ruleset (design/membership.md#joint-consensus)",
     script: "change_of_policy.txt",
   },
   {
@@ -15,7 +15,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/change.ts",
     find: "const effectiveRulesets = [leading.ruleset, target];",
     replace: "const effectiveRulesets = [target];",
-    why: "The new ruleset alone is not sufficient until it is decided (docs/development/membership.md#joint-consensus)",
+    why: "The new ruleset alone is not sufficient until it is decided (design/membership.md#joint-consensus)",
     script: "change_of_policy.txt",
   },
   {
@@ -23,7 +23,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/change.ts",
     find: 'if (enforced && !aborted) return writeChangeRecord(ctx, change, "writing");\n',
     replace: 'if (change !== null) return writeChangeRecord(ctx, change, "writing");\n',
-    why: "The new ruleset is written only after the joint synchronous_standby_names is in effect (docs/development/membership.md#joint-consensus)",
+    why: "The new ruleset is written only after the joint synchronous_standby_names is in effect (design/membership.md#joint-consensus)",
     script: "change_of_policy.txt",
   },
   {
@@ -31,7 +31,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/change.ts",
     find: "if (!aborted && enforced && isDurable(leading, change.proposedLsn) && isQuorumConnected(ctx, leading))",
     replace: "if (!aborted && enforced && isQuorumConnected(ctx, leading))",
-    why: "The decided marker is written only when the new ruleset is durable under both rulesets (docs/development/membership.md#the-decided-mark)",
+    why: "The decided marker is written only when the new ruleset is durable under both rulesets (design/membership.md#the-decided-mark)",
     script: "change_of_policy.txt",
   },
   {
@@ -39,7 +39,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/change.ts",
     find: "if (!aborted && enforced && isDurable(leading, change.proposedLsn) && isQuorumConnected(ctx, leading))",
     replace: "if (!aborted && enforced && isDurable(leading, change.proposedLsn))",
-    why: "The decided marker cannot be rolled back, so it is written only while a quorum of both rulesets is connected (docs/development/membership.md#the-decided-mark)",
+    why: "The decided marker cannot be rolled back, so it is written only while a quorum of both rulesets is connected (design/membership.md#the-decided-mark)",
     script: "change_marker_needs_connected_quorum.txt",
   },
   {
@@ -47,7 +47,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/change.ts",
     find: "return enforced && isDurable(leading, change.markedLsn) ? leaveJointConsensus(ctx, change) : undefined;",
     replace: "return enforced ? leaveJointConsensus(ctx, change) : undefined;",
-    why: "The leader drops the old ruleset only when the decided marker is durable (docs/development/membership.md#the-decided-mark)",
+    why: "The leader drops the old ruleset only when the decided marker is durable (design/membership.md#the-decided-mark)",
     script: "change_interrupted_marker_on_leader_only.txt",
   },
   {
@@ -56,7 +56,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     find: '      return enforced ? writeChangeRecord(ctx, change, "marking") : undefined;\n',
     replace:
       '      return mustRollBack ? writeChangeRecord(ctx, change, "voiding") : enforced ? writeChangeRecord(ctx, change, "marking") : undefined;\n',
-    why: "A change is not voided once its marker write has started, because a follower may already have the marker (docs/development/membership.md#voiding-a-change)",
+    why: "A change is not voided once its marker write has started, because a follower may already have the marker (design/membership.md#voiding-a-change)",
     script: "change_record_fails.txt",
   },
   {
@@ -64,7 +64,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/change.ts",
     find: '        return writeChangeRecord(ctx, change, "marking");\n      return mustRollBack ? writeChangeRecord(ctx, change, "voiding") : undefined;\n',
     replace: '        return writeChangeRecord(ctx, change, "marking");\n      return undefined;\n',
-    why: "A leader voids a change that does not become durable, or writes would block forever (docs/development/membership.md#voiding-a-change)",
+    why: "A leader voids a change that does not become durable, or writes would block forever (design/membership.md#voiding-a-change)",
     script: "change_interrupted_record_on_leader_only.txt",
   },
   {
@@ -73,7 +73,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     find: '      return mustRollBack\n        ? writeChangeRecord(ctx, change, "voiding")\n        : enforced\n          ? writeChangeRecord(ctx, change, "writing")\n          : undefined;\n',
     replace:
       '      return mustRollBack ? abandon(ctx, change) : enforced ? writeChangeRecord(ctx, change, "writing") : undefined;\n',
-    why: "Rolling back a change requires a void record, because its proposal may already be in the WAL (docs/development/membership.md#voiding-a-change)",
+    why: "Rolling back a change requires a void record, because its proposal may already be in the WAL (design/membership.md#voiding-a-change)",
     script: "change_record_fails.txt",
   },
   {
@@ -81,7 +81,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/change.ts",
     find: "return enforced && areSlotsCurrent(ctx, leading) ? finish(ctx, leading, change) : undefined;",
     replace: "return finish(ctx, leading, change);",
-    why: "Success is reported only when the new synchronous_standby_names is in effect and removed nodes have no slot (docs/development/membership.md#the-decided-mark)",
+    why: "Success is reported only when the new synchronous_standby_names is in effect and removed nodes have no slot (design/membership.md#the-decided-mark)",
     script: "change_shrinks.txt",
   },
   {
@@ -89,7 +89,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/change.ts",
     find: "  if (memberOf(leading.ruleset, ctx.self)?.eligible !== true)\n",
     replace: "  if (false)\n",
-    why: "A leader that is ineligible under the new ruleset steps down (docs/development/membership.md#the-decided-mark)",
+    why: "A leader that is ineligible under the new ruleset steps down (design/membership.md#the-decided-mark)",
     script: "change_of_eligibility.txt",
   },
   {
@@ -97,7 +97,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/change.ts",
     find: '  if (leading.decidedMarker !== "durable")\n    return change.stage === "waiting" ? refuseAfterDeadline(ctx, leading, change) : undefined;\n',
     replace: "",
-    why: "A new leader completes the ruleset that it inherited before starting another change (docs/development/membership.md#ruleset-changes)",
+    why: "A new leader completes the ruleset that it inherited before starting another change (design/membership.md#ruleset-changes)",
     script: "change_of_policy.txt",
   },
   {
@@ -105,7 +105,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/readiness.ts",
     find: "if (leading.change === null) return { ok: true",
     replace: "if (Boolean(1) || (leading.change === null)) return { ok: true",
-    why: "Only one change runs at a time (docs/development/membership.md#preconditions)",
+    why: "Only one change runs at a time (design/membership.md#preconditions)",
     script: "change_of_policy.txt",
   },
   {
@@ -113,7 +113,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/quorum/validate_ruleset.ts",
     find: "if (members.length > 1 && satisfied(ruleset, id, new Set([id])))",
     replace: "if (false)",
-    why: "A ruleset that a leader satisfies alone is rejected (docs/development/membership.md#preconditions)",
+    why: "A ruleset that a leader satisfies alone is rejected (design/membership.md#preconditions)",
     script: "change_of_policy.txt",
   },
   {
@@ -121,7 +121,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/target_ruleset.ts",
     find: "requested.readmit ? reported : (old?.incarnation ?? reported)",
     replace: "old?.incarnation ?? reported",
-    why: "A wiped member joins under the incarnation that it reports (docs/development/invariants.md#h8)",
+    why: "A wiped member joins under the incarnation that it reports (design/invariants.md#h8)",
     script: "wiped_again_while_it_joins.txt",
   },
   {
@@ -129,7 +129,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/void.ts",
     find: "    return writerRulesets?.pending.some((p) => compareNumbers(p.number, number) === 0) === true;\n",
     replace: "    return writerRulesets !== undefined;\n",
-    why: "A recruitment voids a change only if no writer has its marker (docs/development/membership.md#voiding-a-change)",
+    why: "A recruitment voids a change only if no writer has its marker (design/membership.md#voiding-a-change)",
     script: "void_not_despite_marker.txt",
   },
   {
@@ -138,7 +138,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     find: "    return writerRulesets?.pending.some((p) => compareNumbers(p.number, number) === 0) === true;\n",
     replace:
       "    return writer === undefined || writerRulesets?.pending.some((p) => compareNumbers(p.number, number) === 0) === true;\n",
-    why: "A recruitment voids a change only if it includes the writer of the ruleset (docs/development/membership.md#voiding-a-change)",
+    why: "A recruitment voids a change only if it includes the writer of the ruleset (design/membership.md#voiding-a-change)",
     script: "change_voided_by_a_recruitment.txt",
   },
   {
@@ -146,7 +146,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/void.ts",
     find: "recruited.find((a) => a.id === writtenBy && isListedIncarnation(rules.effectiveRulesets, a));",
     replace: "recruited.find((a) => a.id === writtenBy);",
-    why: "The writer must have the same incarnation, because a wiped node has lost the marker (docs/development/membership.md#voiding-a-change)",
+    why: "The writer must have the same incarnation, because a wiped node has lost the marker (design/membership.md#voiding-a-change)",
     script: "void_not_by_a_wiped_writer.txt",
   },
   {
@@ -154,7 +154,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/void.ts",
     find: "  if (!unmarked) return null;\n",
     replace: "  return null;\n",
-    why: "A recruitment voids a change whose new nodes are lost, or no leader could be elected (docs/development/membership.md#voiding-a-change)",
+    why: "A recruitment voids a change whose new nodes are lost, or no leader could be elected (design/membership.md#voiding-a-change)",
     script: "change_voided_by_a_recruitment.txt",
   },
   {
@@ -162,7 +162,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/leader.ts",
     find: 'return leading.stage === "established" && leading.request.voids !== null && !leading.voidWritten;',
     replace: "return leading.request.voids !== null && !leading.voidWritten;",
-    why: "A leader writes the void record only once it is established (docs/development/invariants.md#h13)",
+    why: "A leader writes the void record only once it is established (design/invariants.md#h13)",
     script: "change_voided_by_a_recruitment.txt",
   },
   {
@@ -170,7 +170,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/leader.ts",
     find: 'if (\n    typeof decidedMarker === "bigint" &&\n    leading.decidedMarker === decidedMarker &&\n    leading.quorumLsn >= decidedMarker\n  ) {',
     replace: 'if (typeof leading.decidedMarker === "bigint" && leading.quorumLsn >= leading.decidedMarker) {',
-    why: "The leader drops the old ruleset one step after the marker is reported, so that the core can check it (docs/development/invariants.md#i7)",
+    why: "The leader drops the old ruleset one step after the marker is reported, so that the core can check it (design/invariants.md#i7)",
     script: "marker_reported_late.txt",
   },
   {
@@ -178,7 +178,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/ruleset/members.ts",
     find: "    ruleset.members.every((m) => isLive(m.id, m.incarnation))\n",
     replace: "    true\n",
-    why: "Two incarnations of one name are two nodes (docs/development/invariants.md#h8)",
+    why: "Two incarnations of one name are two nodes (design/invariants.md#h8)",
     script: "wiped_node_comes_back.txt",
   },
   {
@@ -186,7 +186,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/slots.ts",
     find: "  if (lookUp(leading.senders, id) !== undefined && !mayDisplace(ctx, leading, id)) return false;\n",
     replace: "",
-    why: "A wiped node does not get its old name while the old incarnation is still streaming (docs/development/membership.md#adding-nodes)",
+    why: "A wiped node does not get its old name while the old incarnation is still streaming (design/membership.md#adding-nodes)",
     script: "standby_name_kept_while_streaming.txt",
   },
   {
@@ -194,7 +194,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/slots.ts",
     find: "  return isNamed || ",
     replace: "  return true || ",
-    why: "A wiped node gets no slot under its old name until a ruleset lists its new incarnation (docs/development/invariants.md#h8)",
+    why: "A wiped node gets no slot under its old name until a ruleset lists its new incarnation (design/invariants.md#h8)",
     script: "h8_wiped_node.txt",
   },
   {
@@ -202,7 +202,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/slots.ts",
     find: "  return isNamed || ",
     replace: "  return ",
-    why: "A node that the ruleset lists keeps its name after the change (docs/development/membership.md#adding-nodes)",
+    why: "A node that the ruleset lists keeps its name after the change (design/membership.md#adding-nodes)",
     script: "sim_i9_800913.txt",
   },
   {
@@ -210,7 +210,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/leader.ts",
     find: "  applySyncStandbyNames(ctx);\n  reconcileSlots(ctx);\n",
     replace: "  reconcileSlots(ctx);\n  applySyncStandbyNames(ctx);\n",
-    why: "A wiped node gets its old name only once synchronous_standby_names no longer counts that name (docs/development/membership.md#adding-nodes)",
+    why: "A wiped node gets its old name only once synchronous_standby_names no longer counts that name (design/membership.md#adding-nodes)",
     script: "h8_wiped_follower_of_an_old_leader.txt",
   },
   {
@@ -242,7 +242,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/change.ts",
     find: "effectiveRecords: effectiveRecordsOf(ctx.postgres.rulesets),",
     replace: "effectiveRecords: [],",
-    why: "If the table was dropped, the leader writes the old rulesets before the new one, because the first ruleset counts as decided (docs/development/rejoining.md#restored-and-foreign-data)",
+    why: "If the table was dropped, the leader writes the old rulesets before the new one, because the first ruleset counts as decided (design/rejoining.md#restored-and-foreign-data)",
     script: "rulesets_dropped_during_a_change.txt",
   },
   {
@@ -251,7 +251,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     find: 'if (hasRecord("proposed") && hasRecord("decided") && matchesOwnRuleset(records, leading)) return',
     replace:
       'if (Boolean(1) || (hasRecord("proposed") && hasRecord("decided") && matchesOwnRuleset(records, leading))) return',
-    why: "If the table was dropped, the leader rewrites its rulesets (docs/development/rejoining.md#restored-and-foreign-data)",
+    why: "If the table was dropped, the leader rewrites its rulesets (design/rejoining.md#restored-and-foreign-data)",
     script: "rulesets_dropped.txt",
   },
   {
@@ -259,7 +259,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/change.ts",
     find: '?.stage !== "voided" || !isDurable(leading, change.voidLsn)) return;\n',
     replace: '?.stage !== "voided") return;\n',
-    why: "A void is reported only once a quorum of the old ruleset has it. Until then a successor may complete the change (docs/development/membership.md#voiding-a-change)",
+    why: "A void is reported only once a quorum of the old ruleset has it. Until then a successor may complete the change (design/membership.md#voiding-a-change)",
     script: "change_voided_once_the_void_is_durable.txt",
   },
   {
@@ -268,7 +268,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     find: 'if (change.stage === "enforcing")',
     replace:
       'if (change.stage === "voided" && Boolean(1)) return replyToChange(ctx, change.call, { kind: "voided", refusal: change.refusal });\n  if (change.stage === "enforcing")',
-    why: "A leader that steps down before its void is durable reports an unknown outcome (docs/development/membership.md#voiding-a-change)",
+    why: "A leader that steps down before its void is durable reports an unknown outcome (design/membership.md#voiding-a-change)",
     script: "change_voided_once_the_void_is_durable.txt",
   },
   {
@@ -276,7 +276,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/change.ts",
     find: "  updateLeading(ctx, { change: voided, effectiveRulesets: [change.before] });\n",
     replace: "  updateLeading(ctx, { change: null, effectiveRulesets: [change.before] });\n",
-    why: "A leader that has written a void waits until it is durable before starting another change (docs/development/membership.md#voiding-a-change)",
+    why: "A leader that has written a void waits until it is durable before starting another change (design/membership.md#voiding-a-change)",
     script: "change_rolled_back_while_wiped_node_rejoins.txt",
   },
 ];

@@ -3,7 +3,7 @@ import type { Mutant } from "./mutant.js";
 const WRITER = "src/sidecar/event_loop/cluster_settings/writer.ts";
 const REFUSALS = "src/sidecar/event_loop/cluster_settings/refusals.ts";
 const REPLICA = "src/sidecar/event_loop/cluster_settings/replica.ts";
-const DOCS = "(docs/development/requests.md#cluster-wide-settings)";
+const DOCS = "(design/requests.md#cluster-wide-settings)";
 
 /** Guards of the store of cluster-wide settings. */
 export const CLUSTER_SETTINGS_MUTANTS: readonly Mutant[] = [

@@ -11,7 +11,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/timeout_scaling.ts",
     find: "(pending?.calls.length ?? 0) > 0 || ",
     replace: "",
-    why: "A node that still owes a response to a coordinator starts no election of its own (docs/development/elections.md#pre-vote)",
+    why: "A node that still owes a response to a coordinator starts no election of its own (design/elections.md#pre-vote)",
     script: "long_replay_is_one_election.txt",
   },
   {
@@ -19,7 +19,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/decide.ts",
     find: "const voters = answers.filter((a) => a.voter && !a.unknownNode);",
     replace: "const voters = answers.filter((a) => !a.unknownNode);",
-    why: "A non-voter's response does not count in a recruitment (docs/development/invariants.md#h7)",
+    why: "A non-voter's response does not count in a recruitment (design/invariants.md#h7)",
     script: "lost_data_response_does_not_count.txt",
   },
   {
@@ -27,7 +27,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/decide.ts",
     find: "memberOf(ruleset, a.id)?.incarnation === a.incarnation)",
     replace: "memberOf(ruleset, a.id) !== undefined)",
-    why: "A wiped node's response does not count under its old name (docs/development/invariants.md#h8)",
+    why: "A wiped node's response does not count under its old name (design/invariants.md#h8)",
     script: "h8_wiped_node.txt",
   },
   {
@@ -35,7 +35,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/decide.ts",
     find: "return member?.eligible === true && member.incarnation === answer.incarnation;",
     replace: "return true;",
-    why: "A candidate is an eligible member with the incarnation that the ruleset lists (docs/development/elections.md#candidate-selection)",
+    why: "A candidate is an eligible member with the incarnation that the ruleset lists (design/elections.md#candidate-selection)",
     script: "catch_up_from_ineligible.txt",
   },
   {
@@ -44,7 +44,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     find: "const newest = recruited.filter((a) => comparePositions(a.position, position) === 0);",
     replace:
       "const lowest = recruited.reduce((p, a) => (comparePositions(a.position, p) < 0 ? a.position : p), position);\n  position = lowest;\n  const newest = recruited.filter((a) => comparePositions(a.position, lowest) === 0);",
-    why: "The node with the highest position leads (docs/development/elections.md#candidate-selection)",
+    why: "The node with the highest position leads (design/elections.md#candidate-selection)",
     script: "coordinator_promotes_and_dies.txt",
   },
   {
@@ -52,7 +52,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/decide.ts",
     find: "  for (const position of distinctPositions(withData)) {",
     replace: "  for (const position of distinctPositions(withData).slice(0, 1)) {",
-    why: "A recruitment may consist of any subset of the responses (docs/development/elections.md#sufficient-recruitments)",
+    why: "A recruitment may consist of any subset of the responses (design/elections.md#sufficient-recruitments)",
     script: "any_subset_of_responses.txt",
   },
   {
@@ -60,7 +60,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/decide.ts",
     find: "  if (systems.length > 1) {",
     replace: "  if (false) {",
-    why: "Responses with two system identifiers prevent an election (docs/development/rejoining.md#restored-and-foreign-data)",
+    why: "Responses with two system identifiers prevent an election (design/rejoining.md#restored-and-foreign-data)",
     script: "foreign_cluster_ignored.txt",
   },
   {
@@ -69,7 +69,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     find: "const missing = initial.nodes.map((n) => n.id).filter((id) => !voters.some((a) => a.id === id));",
     replace:
       "const missing = initial.nodes.map((n) => n.id).filter((id) => !voters.some((a) => a.id === id)).slice(1);",
-    why: "Bootstrap requires all initial members (docs/development/invariants.md#h9)",
+    why: "Bootstrap requires all initial members (design/invariants.md#h9)",
     script: "h9_wiped_bootstrap_node.txt",
   },
   {
@@ -77,7 +77,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/decide.ts",
     find: "  if (different.length > 0) {",
     replace: "  if (false) {",
-    why: "All initial members are configured with the same policy and nodes (docs/development/bootstrap.md#bootstrap)",
+    why: "All initial members are configured with the same policy and nodes (design/bootstrap.md#bootstrap)",
     script: "bootstrap_different_configuration.txt",
   },
   {
@@ -85,7 +85,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: RECRUITING,
     find: "const attempt = { node: ctx.self, nonce: `${ctx.config.sidecarStart}-${ctx.volatile.nextOp}` };",
     replace: "const attempt = { node: ctx.self, nonce: ctx.self };",
-    why: "An attempt contains a nonce, or a restarted coordinator could reuse its term (docs/development/invariants.md#h4)",
+    why: "An attempt contains a nonce, or a restarted coordinator could reuse its term (design/invariants.md#h4)",
     script: "all_restarted_at_once.txt",
   },
   {
@@ -93,7 +93,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/leaders.ts",
     find: "highestTerm(ctx) + 1n",
     replace: "highestTerm(ctx)",
-    why: "The new term is higher than every term that the coordinator has observed (docs/development/elections.md#recruitment)",
+    why: "The new term is higher than every term that the coordinator has observed (design/elections.md#recruitment)",
     script: "all_restarted_at_once.txt",
   },
   {
@@ -101,7 +101,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/decide.ts",
     find: "    if (!sufficesByIncarnation(rules, recruited, candidate)) continue;\n",
     replace: "",
-    why: "A candidate is promoted only if the recruitment is sufficient under every effective ruleset (docs/development/elections.md#sufficient-recruitments)",
+    why: "A candidate is promoted only if the recruitment is sufficient under every effective ruleset (design/elections.md#sufficient-recruitments)",
     script: "response_to_older_attempt.txt",
   },
   {
@@ -109,7 +109,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: RECRUITING,
     find: "    election.term !== request.term ||\n    !sameAttempt(election.attempt, request.attempt)\n  )\n    return;",
     replace: "    false\n  )\n    return;",
-    why: "A response counts only for the attempt that requested it (docs/development/elections.md#recruitment)",
+    why: "A response counts only for the attempt that requested it (design/elections.md#recruitment)",
     script: "response_to_older_attempt.txt",
   },
   {
@@ -117,7 +117,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: ANSWERS,
     find: "    voter: reportsVote(a) && !replyShowsLostPromise(state, id, memberReplies, election.term),\n",
     replace: "    voter: reportsVote(a),\n",
-    why: "A node that reports a lower promise than its peers observed is a non-voter (docs/development/rejoining.md#restored-and-foreign-data)",
+    why: "A node that reports a lower promise than its peers observed is a non-voter (design/rejoining.md#restored-and-foreign-data)",
     script: "restored_detected_by_peers.txt",
   },
   {
@@ -125,7 +125,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/detector/peers.ts",
     find: "return seen.term > status.promise ? status.sidecarStart !== seen.under : hasLostPromise(status.promises, seen);",
     replace: "return false;",
-    why: "Nodes store the last promise that they observed of each peer, and detect a decrease (docs/development/rejoining.md#restored-and-foreign-data)",
+    why: "Nodes store the last promise that they observed of each peer, and detect a decrease (design/rejoining.md#restored-and-foreign-data)",
     script: "restored_follows_again.txt",
   },
   {
@@ -133,7 +133,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: RECRUITING,
     find: "seen: peerRecordOf(state, id),",
     replace: "seen: null,",
-    why: "Recruit includes a node's last known promise, so that a restored node detects the restore before it responds (docs/development/rejoining.md#restored-and-foreign-data)",
+    why: "Recruit includes a node's last known promise, so that a restored node detects the restore before it responds (design/rejoining.md#restored-and-foreign-data)",
     script: "restored_without_status.txt",
   },
   {
@@ -141,7 +141,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/detector/peers.ts",
     find: "lostPromise || (seen !== null && status.promise < seen.term) ? seen : reportedPromise(id, status, seen)",
     replace: "reportedPromise(id, status, seen)",
-    why: "Peers retain a lost promise until the restored node has made it again (docs/development/rejoining.md#restored-and-foreign-data)",
+    why: "Peers retain a lost promise until the restored node has made it again (design/rejoining.md#restored-and-foreign-data)",
     script: "restored_follows_again.txt",
   },
   {
@@ -149,7 +149,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/status/status.ts",
     find: "    seen: allPeerRecords(state),\n",
     replace: "    seen: [],\n",
-    why: "Each status includes the last known promises of the other nodes (docs/development/rejoining.md#restored-and-foreign-data)",
+    why: "Each status includes the last known promises of the other nodes (design/rejoining.md#restored-and-foreign-data)",
     script: "restored_from_snapshot.txt",
   },
   {
@@ -158,7 +158,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     find: '    ctx.emit({ kind: "send_promote", to: election.candidate, request: election.request });\n  }\n}',
     replace:
       '    for (const to of election.request.recruited) ctx.emit({ kind: "send_promote", to, request: election.request });\n  }\n}',
-    why: "An attempt has one candidate (docs/development/elections.md#promotion)",
+    why: "An attempt has one candidate (design/elections.md#promotion)",
     script: "one_candidate_of_four.txt",
   },
   {
@@ -166,7 +166,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: ANSWERS,
     find: "  if (ctx.durable.promise.term > election.term) return true;\n",
     replace: "",
-    why: "A coordinator that promises a higher term ends its own attempt (docs/development/elections.md#recruitment)",
+    why: "A coordinator that promises a higher term ends its own attempt (design/elections.md#recruitment)",
     script: "response_to_older_attempt.txt",
   },
   {
@@ -174,7 +174,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: RECRUITING,
     find: "if (isOutbid)",
     replace: "if (Boolean(0) && isOutbid)",
-    why: "A superseded attempt ends, and its term is not reused (docs/development/elections.md#recruitment)",
+    why: "A superseded attempt ends, and its term is not reused (design/elections.md#recruitment)",
     script: "two_coordinators_one_term.txt",
   },
   {
@@ -182,7 +182,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/pre_vote.ts",
     find: "    if (!reason.firstHand && !corroborates(status.suspects, reason)) continue;\n",
     replace: "",
-    why: "An unresponsive leader is replaced only if enough nodes for an election cannot reach it (docs/development/detection.md#failure-detection)",
+    why: "An unresponsive leader is replaced only if enough nodes for an election cannot reach it (design/detection.md#failure-detection)",
     script: "response_to_older_attempt.txt",
   },
   {
@@ -190,7 +190,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/coordinator/election.ts",
     find: "for (const member of record.ruleset?.members ?? []) ids.add(member.id);",
     replace: "void record;",
-    why: "Recruit is sent to the members of all known rulesets, not only to the configured nodes (docs/development/elections.md#recruitment)",
+    why: "Recruit is sent to the members of all known rulesets, not only to the configured nodes (design/elections.md#recruitment)",
     script: "member_in_no_configuration_file.txt",
   },
   {
@@ -198,7 +198,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/coordinator/recruiting.ts",
     find: "widened: election.widened || !decideOnReplies(ctx, election).ok,",
     replace: "widened: false,",
-    why: "If the ruleset members are not sufficient, the coordinator also recruits the other nodes that the pre-vote counted (docs/development/elections.md#recruitment)",
+    why: "If the ruleset members are not sufficient, the coordinator also recruits the other nodes that the pre-vote counted (design/elections.md#recruitment)",
     script: "recruits_node_known_only_from_status.txt",
   },
   {
@@ -214,7 +214,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/coordinator/recruiting.ts",
     find: "decision.proposal.position.timeline >= election.term",
     replace: "Boolean(0)",
-    why: "The newest position must be of a lower term (docs/development/protocol.md#electing-a-leader)",
+    why: "The newest position must be of a lower term (design/protocol.md#electing-a-leader)",
     script: "reply_on_timeline_of_the_term.txt",
   },
 ];

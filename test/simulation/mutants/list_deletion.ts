@@ -7,7 +7,7 @@ export const DELETION_MUTANTS: readonly Mutant[] = [
     file: "src/core/retention/rule.ts",
     find: "if (!deletion.hasData) return null;",
     replace: "if (!deletion.hasData || stored === null) return null;",
-    why: "Data without a readable state file is kept (docs/development/bootstrap.md#deleting-data)",
+    why: "Data without a readable state file is kept (design/bootstrap.md#deleting-data)",
     script: "delete_after_forced_removal.txt",
   },
   {
@@ -15,7 +15,7 @@ export const DELETION_MUTANTS: readonly Mutant[] = [
     file: "src/core/retention/rule.ts",
     find: "stored.isForceRemoved || ",
     replace: "",
-    why: "A node whose state file records its removal keeps its data (docs/development/bootstrap.md#deleting-data)",
+    why: "A node whose state file records its removal keeps its data (design/bootstrap.md#deleting-data)",
     script: "delete_after_forced_removal.txt",
   },
   {
@@ -23,7 +23,7 @@ export const DELETION_MUTANTS: readonly Mutant[] = [
     file: "src/core/retention/rule.ts",
     find: "(isListed && differsInRemovals(deletion, stored))",
     replace: "(isListed && Boolean(0))",
-    why: "A node that the leader lists as force-removed keeps its data (docs/development/bootstrap.md#deleting-data)",
+    why: "A node that the leader lists as force-removed keeps its data (design/bootstrap.md#deleting-data)",
     script: "delete_after_forced_removal.txt",
   },
   {
@@ -31,7 +31,7 @@ export const DELETION_MUTANTS: readonly Mutant[] = [
     file: "src/core/retention/rule.ts",
     find: "if (differsInRemovals(deletion, stored))",
     replace: "if (Boolean(0))",
-    why: "An observer that missed a forced removal keeps its data (docs/development/bootstrap.md#deleting-data)",
+    why: "An observer that missed a forced removal keeps its data (design/bootstrap.md#deleting-data)",
     script: "delete_after_forced_removal.txt",
   },
   {
@@ -39,7 +39,7 @@ export const DELETION_MUTANTS: readonly Mutant[] = [
     file: "src/core/retention/rule.ts",
     find: "cluster.restoreTerm === null || cluster.removedNodes === null",
     replace: "Boolean(0)",
-    why: "A leader that reports no history permits no deletion on a non-member (docs/development/bootstrap.md#deleting-data)",
+    why: "A leader that reports no history permits no deletion on a non-member (design/bootstrap.md#deleting-data)",
     script: "delete_after_forced_removal.txt",
   },
   {
@@ -47,7 +47,7 @@ export const DELETION_MUTANTS: readonly Mutant[] = [
     file: "src/core/retention/rule.ts",
     find: "stored.systemIdentifier !== cluster.systemIdentifier",
     replace: "Boolean(0)",
-    why: "Data of another system is kept (docs/development/bootstrap.md#deleting-data)",
+    why: "Data of another system is kept (design/bootstrap.md#deleting-data)",
     script: "delete_after_restore.txt",
   },
   {
@@ -55,7 +55,7 @@ export const DELETION_MUTANTS: readonly Mutant[] = [
     file: "src/core/retention/rule.ts",
     find: "isLossSaved === true",
     replace: "isLossSaved !== false",
-    why: "Old data is kept unless its commits are known to be saved (docs/development/bootstrap.md#deleting-data)",
+    why: "Old data is kept unless its commits are known to be saved (design/bootstrap.md#deleting-data)",
     script: "delete_after_forced_removal.txt",
   },
   {
@@ -63,7 +63,7 @@ export const DELETION_MUTANTS: readonly Mutant[] = [
     file: "src/core/retention/rule.ts",
     find: "[stored.restoreTerm, ",
     replace: "[",
-    why: "A member keeps the data from before a restore that it has promised (docs/development/bootstrap.md#deleting-data)",
+    why: "A member keeps the data from before a restore that it has promised (design/bootstrap.md#deleting-data)",
     script: "delete_after_restore.txt",
   },
   {
@@ -71,7 +71,7 @@ export const DELETION_MUTANTS: readonly Mutant[] = [
     file: "src/core/retention/rule.ts",
     find: ", cluster.restoreTerm ?? TERM_NONE]",
     replace: "]",
-    why: "An observer keeps the data from before a restore that it missed (docs/development/bootstrap.md#deleting-data)",
+    why: "An observer keeps the data from before a restore that it missed (design/bootstrap.md#deleting-data)",
     script: "delete_after_restore.txt",
   },
   {
@@ -79,7 +79,7 @@ export const DELETION_MUTANTS: readonly Mutant[] = [
     file: "src/core/retention/facts.ts",
     find: "if (isRestoreSettled(ctx.state()))",
     replace: "if (Boolean(1))",
-    why: "The state file records a restore as settled only once the data has passed it (docs/development/bootstrap.md#deleting-data)",
+    why: "The state file records a restore as settled only once the data has passed it (design/bootstrap.md#deleting-data)",
     script: "delete_after_restore.txt",
   },
   {
@@ -87,7 +87,7 @@ export const DELETION_MUTANTS: readonly Mutant[] = [
     file: "src/core/retention/rule.ts",
     find: "isRestoring === false && isRestoreSettled === true",
     replace: "isRestoreSettled !== null",
-    why: "Previous data is kept until the restore has an outcome (docs/development/bootstrap.md#deleting-data)",
+    why: "Previous data is kept until the restore has an outcome (design/bootstrap.md#deleting-data)",
     script: "delete_previous_data.txt",
   },
   {
@@ -95,7 +95,7 @@ export const DELETION_MUTANTS: readonly Mutant[] = [
     file: "src/core/retention/rule.ts",
     find: "member.keepsPreviousData !== false",
     replace: "member.keepsPreviousData === true",
-    why: "No backup expires while a member may have previous data (docs/development/bootstrap.md#deleting-data)",
+    why: "No backup expires while a member may have previous data (design/bootstrap.md#deleting-data)",
     script: "delete_previous_data.txt",
   },
   {
@@ -103,7 +103,7 @@ export const DELETION_MUTANTS: readonly Mutant[] = [
     file: "src/core/retention/rule.ts",
     find: " || (member.decidedTerm ?? TERM_NONE) <= restoreTerm",
     replace: "",
-    why: "No backup expires until every member has rejoined (docs/development/bootstrap.md#deleting-data)",
+    why: "No backup expires until every member has rejoined (design/bootstrap.md#deleting-data)",
     script: "delete_previous_data.txt",
   },
   {
@@ -111,7 +111,7 @@ export const DELETION_MUTANTS: readonly Mutant[] = [
     file: "src/core/retention/rule.ts",
     find: "if (stored.hasDiscardedCommits)",
     replace: "if (Boolean(0))",
-    why: "Data with discarded commits is never deleted (docs/development/bootstrap.md#deleting-data)",
+    why: "Data with discarded commits is never deleted (design/bootstrap.md#deleting-data)",
     script: "lost_wal_unnoticed.txt",
   },
   {
@@ -119,7 +119,7 @@ export const DELETION_MUTANTS: readonly Mutant[] = [
     file: "src/core/retention/rule.ts",
     find: "contains(cluster.history, stored.committed)",
     replace: "Boolean(1)",
-    why: "A stopped node keeps committed WAL that the leader's history lacks (docs/development/bootstrap.md#deleting-data)",
+    why: "A stopped node keeps committed WAL that the leader's history lacks (design/bootstrap.md#deleting-data)",
     script: "lost_wal_unnoticed.txt",
   },
 ];

@@ -1,7 +1,7 @@
 import type { Mutant } from "./mutant.js";
 
 const DURABLE_READS = "src/core/term/durable_reads.ts";
-const DOCS = "(docs/development/leases.md#reads-on-standbys)";
+const DOCS = "(design/leases.md#reads-on-standbys)";
 
 /** Guards of I15, and of the report on which `/replica?durable` is based. */
 export const DURABLE_READS_MUTANTS: readonly Mutant[] = [

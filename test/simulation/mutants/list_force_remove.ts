@@ -11,7 +11,7 @@ export const FORCE_REMOVE_MUTANTS: readonly Mutant[] = [
     file: REQUEST,
     find: "if (running.length > 0)",
     replace: "if (false)",
-    why: "A reachable node is not force-removed (docs/development/membership.md#force-removing-lost-nodes)",
+    why: "A reachable node is not force-removed (design/membership.md#force-removing-lost-nodes)",
     script: "force_remove_refused.txt",
   },
   {
@@ -19,7 +19,7 @@ export const FORCE_REMOVE_MUTANTS: readonly Mutant[] = [
     file: REQUEST,
     find: "if (served !== null)",
     replace: "if (Boolean(0) && served !== null)",
-    why: "A leader from which another node streams is not force-removed (docs/development/membership.md#force-removing-lost-nodes)",
+    why: "A leader from which another node streams is not force-removed (design/membership.md#force-removing-lost-nodes)",
     script: "force_remove_refused.txt",
   },
   {
@@ -27,7 +27,7 @@ export const FORCE_REMOVE_MUTANTS: readonly Mutant[] = [
     file: PROPOSAL,
     find: "if (responding.length > 0)",
     replace: "if (false)",
-    why: "A node that responds to the recruitment is not force-removed (docs/development/membership.md#force-removing-lost-nodes)",
+    why: "A node that responds to the recruitment is not force-removed (design/membership.md#force-removing-lost-nodes)",
     script: "force_remove_node_returns_meanwhile.txt",
   },
   {
@@ -35,7 +35,7 @@ export const FORCE_REMOVE_MUTANTS: readonly Mutant[] = [
     file: PROPOSAL,
     find: "if (missing.length > 0)",
     replace: "if (false)",
-    why: "Every remaining member of every effective ruleset takes part (docs/development/membership.md#force-removing-lost-nodes)",
+    why: "Every remaining member of every effective ruleset takes part (design/membership.md#force-removing-lost-nodes)",
     script: "force_remove_refused.txt",
   },
   {
@@ -43,7 +43,7 @@ export const FORCE_REMOVE_MUTANTS: readonly Mutant[] = [
     file: PROPOSAL,
     find: "(observing.length === 0 ? null : among([...voters, ...observing])) ?? ",
     replace: "",
-    why: "An observer may have the highest remaining position (docs/development/membership.md#force-removing-lost-nodes)",
+    why: "An observer may have the highest remaining position (design/membership.md#force-removing-lost-nodes)",
     script: "force_remove_catches_up_from_observer.txt",
   },
   {
@@ -51,7 +51,7 @@ export const FORCE_REMOVE_MUTANTS: readonly Mutant[] = [
     file: RULESETS,
     find: "          decided = proposal;\n          pending = [];\n",
     replace: "          pending.push(proposal);\n",
-    why: "The force-removal ruleset supersedes all earlier ones (docs/development/membership.md#force-removing-lost-nodes)",
+    why: "The force-removal ruleset supersedes all earlier ones (design/membership.md#force-removing-lost-nodes)",
     script: "force_remove_new_leader_dies.txt",
   },
   {
@@ -59,7 +59,7 @@ export const FORCE_REMOVE_MUTANTS: readonly Mutant[] = [
     file: RULESETS,
     find: "if (forceRemovedBy === null || forceRemovedBy === base) return binding;",
     replace: "if (forceRemovedBy !== undefined) return binding;",
-    why: "Later leaders retain the list of force-removed nodes (docs/development/membership.md#force-removing-lost-nodes)",
+    why: "Later leaders retain the list of force-removed nodes (design/membership.md#force-removing-lost-nodes)",
     script: "force_removed_nodes_return.txt",
   },
   {
@@ -67,7 +67,7 @@ export const FORCE_REMOVE_MUTANTS: readonly Mutant[] = [
     file: "src/core/step.ts",
     find: "    handleForceRemoval(ctx, status);\n",
     replace: "",
-    why: "A force-removed node steps down as soon as it learns of its removal (docs/development/membership.md#force-removing-lost-nodes)",
+    why: "A force-removed node steps down as soon as it learns of its removal (design/membership.md#force-removing-lost-nodes)",
     script: "force_removed_nodes_return.txt",
   },
   {
@@ -75,7 +75,7 @@ export const FORCE_REMOVE_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/self.ts",
     find: '.vote === "full"',
     replace: '.vote === "full" || standingOf(state) === "removed"',
-    why: "A force-removed node is a non-voter, even if it reaches only other removed nodes (docs/development/membership.md#force-removing-lost-nodes)",
+    why: "A force-removed node is a non-voter, even if it reaches only other removed nodes (design/membership.md#force-removing-lost-nodes)",
     script: "force_removed_nodes_return.txt",
   },
   {
@@ -83,7 +83,7 @@ export const FORCE_REMOVE_MUTANTS: readonly Mutant[] = [
     file: "src/core/acceptor/acceptor.ts",
     find: "!rightsOf(standing).mayLead",
     replace: '!rightsOf(standing).mayLead && standing !== "removed"',
-    why: "A node that has recorded its forced removal refuses a promotion that was already on its way (docs/development/invariants.md#i18)",
+    why: "A node that has recorded its forced removal refuses a promotion that was already on its way (design/invariants.md#i18)",
     script: "force_removed_before_its_promotion.txt",
   },
   {
@@ -91,7 +91,7 @@ export const FORCE_REMOVE_MUTANTS: readonly Mutant[] = [
     file: "src/core/acceptor/acceptor.ts",
     find: "!rightsOf(standing).mayFollow",
     replace: '!rightsOf(standing).mayFollow && standing !== "removed"',
-    why: "No clone replaces the data of a force-removed node (docs/development/membership.md#force-removing-lost-nodes)",
+    why: "No clone replaces the data of a force-removed node (design/membership.md#force-removing-lost-nodes)",
     script: "force_removed_nodes_return.txt",
   },
   {
@@ -99,7 +99,7 @@ export const FORCE_REMOVE_MUTANTS: readonly Mutant[] = [
     file: "src/core/sidecar_restart/reattach.ts",
     find: 'standingOf(ctx, "present")',
     replace: 'standingOf({ ...ctx.state(), durable: { ...durable, forceRemoved: false } }, "present")',
-    why: "A force-removed node does not resume following after a sidecar restart (docs/development/invariants.md#i18)",
+    why: "A force-removed node does not resume following after a sidecar restart (design/invariants.md#i18)",
     script: "force_removed_is_not_reattached.txt",
   },
   {
@@ -107,7 +107,7 @@ export const FORCE_REMOVE_MUTANTS: readonly Mutant[] = [
     file: "src/core/standby/standby_manager.ts",
     find: 'if (isRemoved(ctx) && postgres.clientAccess === "open") {',
     replace: "if (false) {",
-    why: "A force-removed node rejects client connections (docs/development/membership.md#force-removing-lost-nodes)",
+    why: "A force-removed node rejects client connections (design/membership.md#force-removing-lost-nodes)",
     script: "force_removed_nodes_return.txt",
   },
   {
@@ -115,7 +115,7 @@ export const FORCE_REMOVE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/readiness.ts",
     find: "if (forceRemoved.length > 0) {",
     replace: "if (false) {",
-    why: "No later ruleset contains a force-removed incarnation (docs/development/membership.md#force-removing-lost-nodes)",
+    why: "No later ruleset contains a force-removed incarnation (design/membership.md#force-removing-lost-nodes)",
     script: "force_removed_nodes_return.txt",
   },
 ];

@@ -10,7 +10,7 @@ export const FORK_MUTANTS: readonly Mutant[] = [
     file: VIEW,
     find: 'if (newest.number.term >= term) return "forked";',
     replace: 'if (newest.number.term >= term) return "contained";',
-    why: "A ruleset of the removal's term or later that lacks the removal proves a fork (docs/development/regions.md#forks)",
+    why: "A ruleset of the removal's term or later that lacks the removal proves a fork (design/regions.md#forks)",
     script: "fork_same_timeline.txt",
   },
   {
@@ -18,7 +18,7 @@ export const FORK_MUTANTS: readonly Mutant[] = [
     file: VIEW,
     find: "position.lsn > branchPoint.lsn ?",
     replace: "false ?",
-    why: "An observer keeps the WAL that a forced promotion discarded (docs/development/regions.md#forks)",
+    why: "An observer keeps the WAL that a forced promotion discarded (design/regions.md#forks)",
     script: "fork_follow_before_status.txt",
   },
   {
@@ -26,7 +26,7 @@ export const FORK_MUTANTS: readonly Mutant[] = [
     file: ACCEPTOR,
     find: "if (isUnchecked && isUnread) {",
     replace: "if (isUnchecked && isUnread && Boolean(0)) {",
-    why: "A node compares its WAL with a forced promotion before it follows (docs/development/regions.md#forks)",
+    why: "A node compares its WAL with a forced promotion before it follows (design/regions.md#forks)",
     script: "fork_follow_before_status.txt",
   },
   {
@@ -34,7 +34,7 @@ export const FORK_MUTANTS: readonly Mutant[] = [
     file: ACCEPTOR,
     find: "if (mayLeadTerm(ctx.state(), from, request.term))",
     replace: "if (Boolean(0) && mayLeadTerm(ctx.state(), from, request.term))",
-    why: "The removal in Follow counts without a status (docs/development/regions.md#forks)",
+    why: "The removal in Follow counts without a status (design/regions.md#forks)",
     script: "fork_follow_before_status.txt",
   },
   {
@@ -42,7 +42,7 @@ export const FORK_MUTANTS: readonly Mutant[] = [
     file: ACCEPTOR,
     find: 'if (kind !== "forked" && hasLeader)',
     replace: 'if (kind !== "forked" && hasLeader && Boolean(0))',
-    why: "A side that still has a leader when it is notified has forked (docs/development/regions.md#forks)",
+    why: "A side that still has a leader when it is notified has forked (design/regions.md#forks)",
     script: "fork_leader_kept_serving.txt",
   },
   {
@@ -50,7 +50,7 @@ export const FORK_MUTANTS: readonly Mutant[] = [
     file: ACCEPTOR,
     find: "conflictingTimeline(own, following.ready.history)",
     replace: "conflictingTimeline(own, own)",
-    why: "A node whose history file conflicts with its leader's neither streams nor rewinds (docs/development/regions.md#forks)",
+    why: "A node whose history file conflicts with its leader's neither streams nor rewinds (design/regions.md#forks)",
     script: "fork_history_files_differ.txt",
   },
   {
@@ -58,7 +58,7 @@ export const FORK_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/membership.ts",
     find: "lacksRemoval(reported, local?.forceRemovedBy?.forceRemoved)",
     replace: "lacksRemoval(reported, [])",
-    why: "Rulesets that lack a forced removal are obsolete, whatever their number (docs/development/regions.md#forks)",
+    why: "Rulesets that lack a forced removal are obsolete, whatever their number (design/regions.md#forks)",
     script: "fork_higher_term_ignored.txt",
   },
   {
@@ -66,7 +66,7 @@ export const FORK_MUTANTS: readonly Mutant[] = [
     file: "src/core/detector/forks.ts",
     find: "const found = isReporting ?",
     replace: "const found = isReporting && Boolean(0) ?",
-    why: "The surviving side reports a fork (docs/development/regions.md#forks)",
+    why: "The surviving side reports a fork (design/regions.md#forks)",
     script: "fork_same_timeline.txt",
   },
   {
@@ -74,7 +74,7 @@ export const FORK_MUTANTS: readonly Mutant[] = [
     file: "src/core/coordinator/recruiting.ts",
     find: "minTerm > next ? minTerm : next",
     replace: "minTerm > next ? next : next",
-    why: "A forced promotion skips the terms that a region may use (docs/development/regions.md#forks)",
+    why: "A forced promotion skips the terms that a region may use (design/regions.md#forks)",
     script: "fork_term_skipped.txt",
   },
 ];

@@ -1,6 +1,6 @@
 import type { Mutant } from "./mutant.js";
 
-/** Guards of the home region (docs/development/regions.md#home-region). */
+/** Guards of the home region (design/regions.md#home-region). */
 export const HOME_MUTANTS: readonly Mutant[] = [
   {
     name: "home-not-ranked",

@@ -9,7 +9,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/followers.ts",
     find: "has(b) - has(a) || ",
     replace: "",
-    why: "A streaming observer keeps its slot when another one connects (docs/development/membership.md#adding-nodes)",
+    why: "A streaming observer keeps its slot when another one connects (design/membership.md#adding-nodes)",
     script: "observers_that_stream_stay.txt",
   },
   {
@@ -17,7 +17,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/followers.ts",
     find: "new Set([...observers, ...invited])",
     replace: "new Set([...observers, ...invited, ...Object.keys(ctx.volatile.peers)])",
-    why: "Only nodes listed in a ruleset, the configuration or a request receive passwords and data (docs/development/membership.md#adding-nodes)",
+    why: "Only nodes listed in a ruleset, the configuration or a request receive passwords and data (design/membership.md#adding-nodes)",
     script: "no_clone_without_request.txt",
   },
   {
@@ -25,7 +25,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/membership.ts",
     find: "leading.invited.filter((id) => !remove.includes(id))",
     replace: "leading.invited",
-    why: "A removed node receives no more data until a request lists it again (docs/development/membership.md#adding-nodes)",
+    why: "A removed node receives no more data until a request lists it again (design/membership.md#adding-nodes)",
     script: "no_clone_without_request.txt",
   },
   {
@@ -33,7 +33,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: LEADER,
     find: "  if (leading.firstRecord === null || leading.quorumLsn < leading.firstRecord) return;\n",
     replace: "",
-    why: "A leader is established when a quorum has its first record (docs/development/elections.md#establishing-a-leader)",
+    why: "A leader is established when a quorum has its first record (design/elections.md#establishing-a-leader)",
     script: "all_restarted_at_once.txt",
   },
   {
@@ -42,7 +42,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     find: 'updateLeading(ctx, { stage: "establishing", firstRecord: lsn, promotedMs });',
     replace:
       'updateLeading(ctx, { stage: "establishing", firstRecord: leading.history?.ancestors.at(-1)?.end ?? 0n, promotedMs });',
-    why: "An old record on a quorum proves nothing until the leader's own first record is durable, as in figure 8 of the Raft paper (docs/development/elections.md#establishing-a-leader)",
+    why: "An old record on a quorum proves nothing until the leader's own first record is durable, as in figure 8 of the Raft paper (design/elections.md#establishing-a-leader)",
     script: "connections_that_do_not_count.txt",
   },
   {
@@ -51,7 +51,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     find: 'updateLeading(ctx, { stage: "writing", history, systemIdentifier, promotedMs: ctx.nowMs });',
     replace:
       'updateLeading(ctx, { stage: "establishing", firstRecord: history.ancestors.at(-1)?.end ?? 0n, history, systemIdentifier, promotedMs: ctx.nowMs });',
-    why: "A new leader first rewrites the newest ruleset (docs/development/elections.md#promotion)",
+    why: "A new leader first rewrites the newest ruleset (design/elections.md#promotion)",
     script: "all_restarted_at_once.txt",
   },
   {
@@ -59,7 +59,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/leadership.ts",
     find: "const effectiveRulesets = [...request.rulesInForce];",
     replace: "const effectiveRulesets = [request.ruleset];",
-    why: "A leader is established under every ruleset that its recruitment had to satisfy (docs/development/elections.md#establishing-a-leader)",
+    why: "A leader is established under every ruleset that its recruitment had to satisfy (design/elections.md#establishing-a-leader)",
     script: "h1_successor_outside_old_members.txt",
   },
   {
@@ -67,7 +67,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/leadership.ts",
     find: "enforcementFor(effectiveRulesets, ctx.self, undefined, counted)",
     replace: "enforcementFor([request.ruleset], ctx.self, undefined, counted)",
-    why: "A new leader's synchronous_standby_names satisfies every ruleset that its recruitment had to satisfy (docs/development/elections.md#promotion)",
+    why: "A new leader's synchronous_standby_names satisfies every ruleset that its recruitment had to satisfy (design/elections.md#promotion)",
     script: "h1_undecided_ruleset_requires_both.txt",
   },
   {
@@ -75,7 +75,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: LEADER,
     find: 'if (\n    typeof decidedMarker === "bigint" &&\n    leading.decidedMarker === decidedMarker &&\n    leading.quorumLsn >= decidedMarker\n  ) {',
     replace: 'if (typeof decidedMarker === "bigint") {',
-    why: "A new leader drops the earlier rulesets only when its decided marker is durable (docs/development/elections.md#establishing-a-leader)",
+    why: "A new leader drops the earlier rulesets only when its decided marker is durable (design/elections.md#establishing-a-leader)",
     script: "marker_durable_before_old_ruleset_retired.txt",
   },
   {
@@ -84,7 +84,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     find: '  if (leading.stage !== "established") return;\n  if (postgres.clientAccess === "closed") {',
     replace:
       '  if (leading.stage !== "established" && leading.stage !== "establishing") return;\n  if (postgres.clientAccess === "closed" && leading.stage === "established") {',
-    why: "A leader marks its ruleset as decided only once it is established (docs/development/elections.md#establishing-a-leader)",
+    why: "A leader marks its ruleset as decided only once it is established (design/elections.md#establishing-a-leader)",
     script: "all_restarted_at_once.txt",
   },
   {
@@ -92,7 +92,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: LEADER,
     find: '  if (leading.stage !== "established") return;\n  if (postgres.clientAccess === "closed") {',
     replace: '  if (postgres.clientAccess === "closed") {',
-    why: "A leader accepts clients only once it is established (docs/development/invariants.md#i10)",
+    why: "A leader accepts clients only once it is established (design/invariants.md#i10)",
     script: "all_restarted_at_once.txt",
   },
   {
@@ -100,7 +100,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: LEADER,
     find: "observation.senders.find((s) => s.name === followerName(id, leading.term) && s.streaming)",
     replace: "observation.senders.find((s) => s.name.startsWith(`${id}@`) && s.streaming)",
-    why: "Acks count only from a connection whose name contains the leader's term (docs/development/commits.md#terms-and-timelines)",
+    why: "Acks count only from a connection whose name contains the leader's term (design/commits.md#terms-and-timelines)",
     script: "connections_that_do_not_count.txt",
   },
   {
@@ -108,7 +108,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: LEADER,
     find: "followerName(id, leading.term) && s.streaming)",
     replace: "followerName(id, leading.term))",
-    why: "Acks do not count from a connection that is not yet streaming (docs/development/commits.md#commits)",
+    why: "Acks do not count from a connection that is not yet streaming (design/commits.md#commits)",
     script: "connections_that_do_not_count.txt",
   },
   {
@@ -116,7 +116,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: LEADER,
     find: "  const senders: Record<NodeId, SenderState> = {};\n",
     replace: "  const senders: Record<NodeId, SenderState> = { ...leading.senders };\n",
-    why: "A follower's position counts only while it is connected (docs/development/invariants.md#h12)",
+    why: "A follower's position counts only while it is connected (design/invariants.md#h12)",
     script: "position_ends_with_its_connection.txt",
   },
   {
@@ -124,7 +124,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: LEADER,
     find: 'if (actual === "")',
     replace: 'if (Boolean(0) && actual === "")',
-    why: "A leader whose synchronous_standby_names was emptied steps down, because a new value would take effect too late (docs/development/postgres.md#trap-16)",
+    why: "A leader whose synchronous_standby_names was emptied steps down, because a new value would take effect too late (design/postgres.md#trap-16)",
     script: "sync_standby_names_set_externally.txt",
   },
   {
@@ -132,7 +132,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: LEADER,
     find: 'if (leading.syncStandbyNames === "" || actual === leading.syncStandbyNames) return',
     replace: 'if (Boolean(1) || (leading.syncStandbyNames === "" || actual === leading.syncStandbyNames)) return',
-    why: "The leader reverts external changes to synchronous_standby_names (docs/development/invariants.md#i6)",
+    why: "The leader reverts external changes to synchronous_standby_names (design/invariants.md#i6)",
     script: "sync_standby_names_set_externally.txt",
   },
   {
@@ -140,7 +140,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: LEADER,
     find: "if (syncStandbyNames === leading.syncStandbyNames) return",
     replace: "if (Boolean(1) || (syncStandbyNames === leading.syncStandbyNames)) return",
-    why: "The leader updates synchronous_standby_names when the effective rulesets change (docs/development/membership.md#the-decided-mark)",
+    why: "The leader updates synchronous_standby_names when the effective rulesets change (design/membership.md#the-decided-mark)",
     script: "h1_undecided_ruleset_requires_both.txt",
   },
   {
@@ -148,7 +148,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/follow_calls.ts",
     find: "if (incarnation === undefined || (peer?.status != null && peer.status.incarnation !== incarnation)) continue;",
     replace: "if (incarnation === undefined) continue;",
-    why: "A leader does not send Follow to a wiped node under its old incarnation (docs/development/invariants.md#h8)",
+    why: "A leader does not send Follow to a wiped node under its old incarnation (design/invariants.md#h8)",
     script: "h8_wiped_node.txt",
   },
   {
@@ -156,7 +156,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: LEADER,
     find: "if (refusing === (leading.refusedSinceMs !== null)) return;",
     replace: "return;",
-    why: "A leader detects that a member with a higher promise rejects it (docs/development/detection.md#failure-detection)",
+    why: "A leader detects that a member with a higher promise rejects it (design/detection.md#failure-detection)",
     script: "member_promised_higher.txt",
   },
   {
@@ -165,7 +165,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     find: 'if (leading.stage === "promoting")',
     replace:
       'if (leading.stage === "promoting") return void ctx.operate({ kind: "promote", term: leading.term, position: leading.request.position, syncStandbyNames: leading.syncStandbyNames, followers: [], bootstrapping: false }, leading.term);\n  if (Boolean(0))',
-    why: "After a failed promotion, the next attempt needs a new term (docs/development/elections.md#promotion)",
+    why: "After a failed promotion, the next attempt needs a new term (design/elections.md#promotion)",
     script: "failed_promotion_needs_a_new_term.txt",
   },
   {
@@ -173,7 +173,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/leadership.ts",
     find: 'if (hasRequestedFence) ctx.background({ kind: "emergency_fence" });',
     replace: "if (hasRequestedFence) {}",
-    why: "Fencing does not wait for another PostgreSQL operation (docs/development/leases.md#fencing)",
+    why: "Fencing does not wait for another PostgreSQL operation (design/leases.md#fencing)",
     script: "lease_fence_behind_an_operation.txt",
   },
   {
@@ -181,7 +181,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: "src/core/sidecar_restart/restart_record.ts",
     find: "return promotionStarted > TERM_NONE &&",
     replace: "return Boolean(0) && promotionStarted > TERM_NONE &&",
-    why: "A former leader keeps its watchdog's deadline until PostgreSQL is fenced (docs/development/leases.md#fencing-watchdog)",
+    why: "A former leader keeps its watchdog's deadline until PostgreSQL is fenced (design/leases.md#fencing-watchdog)",
     script: "lease_watchdog_until_fenced.txt",
   },
   {
@@ -189,7 +189,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: "src/core/sidecar_restart/restart_record.ts",
     find: "return hasRequestedFence;",
     replace: "return Boolean(0) && hasRequestedFence;",
-    why: "The exit of the postmaster does not extend the watchdog's deadline, because backends outlive it (docs/development/leases.md#fencing-watchdog)",
+    why: "The exit of the postmaster does not extend the watchdog's deadline, because backends outlive it (design/leases.md#fencing-watchdog)",
     script: "lease_watchdog_until_fenced.txt",
   },
   {
@@ -197,7 +197,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: "src/core/state/lease.ts",
     find: "Math.max(timings.leaseMs, leaseMs)",
     replace: "timings.leaseMs",
-    why: "A restarted node reports the longest lease that it may have granted, even after `detect` was lowered (docs/development/leases.md#leases)",
+    why: "A restarted node reports the longest lease that it may have granted, even after `detect` was lowered (design/leases.md#leases)",
     script: "lease_detect_lowered.txt",
   },
   {
@@ -205,7 +205,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/lease_granted.ts",
     find: "  persistLongestLease(ctx, Math.max(leaseMs, lease.receipt?.leaseMs ?? 0));\n",
     replace: "",
-    why: "The longest granted lease is persisted before the grant is sent (docs/development/leases.md#leases)",
+    why: "The longest granted lease is persisted before the grant is sent (design/leases.md#leases)",
     script: "lease_detect_lowered.txt",
   },
   {
@@ -213,7 +213,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: "src/core/standby/reports.ts",
     find: 'stepDown(ctx, "postgres_exited",',
     replace: 'if (Boolean(0)) stepDown(ctx, "postgres_exited",',
-    why: "A leader whose postmaster has exited steps down immediately (docs/development/detection.md#failure-detection)",
+    why: "A leader whose postmaster has exited steps down immediately (design/detection.md#failure-detection)",
     script: "candidate_dies_before_promoting.txt",
   },
   {
@@ -221,7 +221,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: "src/sidecar/event_loop/loop.ts",
     find: "    this.persisting = true;\n",
     replace: "    this.persisting = true;\n    this.runEffects((after as Effect[]).splice(0));\n",
-    why: "The state file is written before the effects of the step run (docs/development/invariants.md#i5)",
+    why: "The state file is written before the effects of the step run (design/invariants.md#i5)",
     script: "all_restarted_at_once.txt",
   },
   {
@@ -229,7 +229,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: "src/core/step.ts",
     find: "persist: durable === before.durable ? null : durable,",
     replace: "persist: null,",
-    why: "A promise survives a crash (docs/development/invariants.md#i5)",
+    why: "A promise survives a crash (design/invariants.md#i5)",
     script: "all_restarted_at_once.txt",
   },
   {
@@ -237,7 +237,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: "src/sidecar/event_loop/loop.ts",
     find: "after(Math.min(this.persistDeadlineMs, fenceInMs), fence)",
     replace: "after(Math.min(this.persistDeadlineMs, fenceInMs), () => {})",
-    why: "A state file write that misses its deadline fences PostgreSQL (docs/development/leases.md#fencing)",
+    why: "A state file write that misses its deadline fences PostgreSQL (design/leases.md#fencing)",
     script: "lease_disk_hangs.txt",
   },
 ];

@@ -1,13 +1,13 @@
 import type { Mutant } from "./mutant.js";
 
-/** Guards of leases, which prevent stale reads on a replaced leader (docs/development/leases.md#leases). */
+/** Guards of leases, which prevent stale reads on a replaced leader (design/leases.md#leases). */
 export const LEASE_MUTANTS: readonly Mutant[] = [
   {
     name: "lease-wait-unbounded",
     file: "src/core/lease_bounds.ts",
     find: "Math.min(awaitedMs, holdMaxMs(timings))",
     replace: "awaitedMs",
-    why: "A reported lease delays elections by no more than the maximum lease duration (docs/development/leases.md#leases)",
+    why: "A reported lease delays elections by no more than the maximum lease duration (design/leases.md#leases)",
     script: "lease_awaited_long.txt",
   },
   {
@@ -15,7 +15,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/lease_deadlines.ts",
     find: "return Math.max(mustFenceAtMs(state, leaseRulesets(leading)), ",
     replace: "return Math.max(mustFenceAtMs(state, leaseRulesets(leading)), Infinity, ",
-    why: "A leader without a lease stops serving (docs/development/invariants.md#i8)",
+    why: "A leader without a lease stops serving (design/invariants.md#i8)",
     script: "lease_isolated_leader_fences_first.txt",
   },
   {
@@ -23,7 +23,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/state/lease.ts",
     find: "promised ? Math.max(timings.leaseMs, leaseMs) : 0;",
     replace: "0;",
-    why: "A restarted follower reports a full lease, because its grants were not persisted (docs/development/leases.md#leases)",
+    why: "A restarted follower reports a full lease, because its grants were not persisted (design/leases.md#leases)",
     script: "lease_granter_restarts.txt",
   },
   {
@@ -31,7 +31,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/lease_bounds.ts",
     find: "Math.ceil(leaseMs * CLOCK_RATIO_MAX) + CLOCK_LAG_MAX_MS;",
     replace: "leaseMs;",
-    why: "A follower honors its grant for longer than the lease, in case its clock is faster than the leader's (docs/development/leases.md#leases)",
+    why: "A follower honors its grant for longer than the lease, in case its clock is faster than the leader's (design/leases.md#leases)",
     script: "lease_clock_rates.txt",
   },
   {
@@ -39,7 +39,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/lease_held.ts",
     find: "  const untilMs = grant.stampMs + Math.min(grant.leaseMs, requestedLeaseMs(ctx));\n",
     replace: "  const untilMs = ctx.nowMs + Math.min(grant.leaseMs, requestedLeaseMs(ctx));\n",
-    why: "The leader counts its lease from the request, not from the response (docs/development/leases.md#leases)",
+    why: "The leader counts its lease from the request, not from the response (design/leases.md#leases)",
     script: "lease_clock_rates.txt",
   },
   {
@@ -47,7 +47,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/lease_held.ts",
     find: "    blocking.add(id);\n    if (blocks(ruleset, blocking)) return untilMs;\n",
     replace: "    return untilMs;\n",
-    why: "The leader and its grantors together must block every sufficient recruitment (docs/development/leases.md#leases)",
+    why: "The leader and its grantors together must block every sufficient recruitment (design/leases.md#leases)",
     script: "lease_of_five.txt",
   },
   {
@@ -55,7 +55,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/lease_held.ts",
     find: "return [...leading.effectiveRulesets, leading.ruleset];",
     replace: "return [leading.ruleset];",
-    why: "A lease must hold under every effective ruleset (docs/development/leases.md#leases)",
+    why: "A lease must hold under every effective ruleset (design/leases.md#leases)",
     script: "lease_change_waits.txt",
   },
   {
@@ -63,7 +63,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/lease_held.ts",
     find: "    if (!known(id, incarnation)) continue;\n",
     replace: "",
-    why: "A wiped node's grant does not count under its old name (docs/development/invariants.md#h8)",
+    why: "A wiped node's grant does not count under its old name (design/invariants.md#h8)",
     script: "lease_grant_of_wiped_node.txt",
   },
   {
@@ -71,7 +71,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/lease_held.ts",
     find: ".filter(([id]) => !doubted.includes(id))",
     replace: "",
-    why: "A restored node's grant does not count (docs/development/rejoining.md#restored-and-foreign-data)",
+    why: "A restored node's grant does not count (design/rejoining.md#restored-and-foreign-data)",
     script: "lease_grant_of_restored_node.txt",
   },
   {
@@ -79,7 +79,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/lease_held.ts",
     find: "  if (awaited.length === 0 && holdsLease(",
     replace: "  if (holdsLease(",
-    why: "A new leader waits for the old lease to expire before it is established (docs/development/invariants.md#h13)",
+    why: "A new leader waits for the old lease to expire before it is established (design/invariants.md#h13)",
     script: "h13_change_before_the_lease_ends.txt",
   },
   {
@@ -87,7 +87,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/lease_held.ts",
     find: "if (awaited.length === 0 && holdsLease(ctx, leaseRulesets(leading))) return true;",
     replace: "if (awaited.length === 0) return true;",
-    why: "A leader needs its own lease before it is established (docs/development/elections.md#establishing-a-leader)",
+    why: "A leader needs its own lease before it is established (design/elections.md#establishing-a-leader)",
     script: "lease_needed_to_be_established.txt",
   },
   {
@@ -95,7 +95,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/coordinator/leases_to_await.ts",
     find: "if (holder.leader !== null && hasFenced(lookUp(replies, holder.leader), holder.term)) continue;",
     replace: "if (holder.leader !== null) continue;",
-    why: "The coordinator sends the new leader the remaining time of the old leases (docs/development/leases.md#leases)",
+    why: "The coordinator sends the new leader the remaining time of the old leases (design/leases.md#leases)",
     script: "lease_waited_out.txt",
   },
   {
@@ -103,7 +103,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/coordinator/leases_to_await.ts",
     find: "if (holder.leader !== null && hasFenced(lookUp(replies, holder.leader), holder.term)) continue;",
     replace: "if (lease.leader === null || lookUp(replies, lease.leader) !== undefined) continue;",
-    why: "The new leader waits for the full lease of a restarted grantor that no longer knows the leader (docs/development/leases.md#leases)",
+    why: "The new leader waits for the full lease of a restarted grantor that no longer knows the leader (design/leases.md#leases)",
     script: "lease_detect_lowered.txt",
   },
   {
@@ -111,7 +111,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/lease_held.ts",
     find: "(lookUp(peers, leader)?.status?.fencedUntil ?? TERM_NONE) < term;",
     replace: "(lookUp(peers, leader)?.status?.fencedUntil ?? TERM_NONE) < 0n;",
-    why: "The new leader waits for a lease if its holder reports fencing only for an older term (docs/development/leases.md#leases)",
+    why: "The new leader waits for a lease if its holder reports fencing only for an older term (design/leases.md#leases)",
     script: "lease_leader_follows.txt",
   },
   {
@@ -119,7 +119,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/readiness.ts",
     find: "  if (holdsLease(ctx, rulesets) && withoutSidecar.length === 0) return null;\n",
     replace: "  return null;\n",
-    why: "A change starts only if the leader also holds its lease under the new ruleset (docs/development/membership.md#preconditions)",
+    why: "A change starts only if the leader also holds its lease under the new ruleset (design/membership.md#preconditions)",
     script: "lease_change_waits.txt",
   },
   {
@@ -127,7 +127,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/coordinator/leases_to_await.ts",
     find: "if (decided.number.term > term) return",
     replace: "if (decided.number.term >= term) return",
-    why: "The last established leader may still hold a lease that a restarted node granted (docs/development/leases.md#leases)",
+    why: "The last established leader may still hold a lease that a restarted node granted (design/leases.md#leases)",
     script: "lease_detect_lowered.txt",
   },
 ];

@@ -1,7 +1,7 @@
 import type { Mutant } from "./mutant.js";
 
 const LOST_WAL = "src/core/standby/lost_wal.ts";
-const CITATION = "(docs/development/rejoining.md#lost-wal)";
+const CITATION = "(design/rejoining.md#lost-wal)";
 
 /** Guards against WAL that a node has acknowledged and lost. */
 export const LOST_WAL_MUTANTS: readonly Mutant[] = [
@@ -34,7 +34,7 @@ export const LOST_WAL_MUTANTS: readonly Mutant[] = [
     file: "src/core/standby/standby_manager.ts",
     find: ", ctx.config.timings.unservedMs / 2)",
     replace: ")",
-    why: "An observer that its leader does not serve is cloned after one timeout (docs/development/rejoining.md#rejoining)",
+    why: "An observer that its leader does not serve is cloned after one timeout (design/rejoining.md#rejoining)",
     script: "observer_unserved_with_late_follow.txt",
   },
   {

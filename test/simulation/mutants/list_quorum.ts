@@ -10,7 +10,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/quorum/policy.ts",
     find: 'if (rule === "majority") return 2 * count(copies, () => true) >',
     replace: 'if (rule === "majority") return 2 * count(copies, () => true) + 2 >',
-    why: "A commit needs as many acks as the policy requires (docs/development/commits.md#commits)",
+    why: "A commit needs as many acks as the policy requires (design/commits.md#commits)",
     script: "all_restarted_at_once.txt",
   },
   {
@@ -18,7 +18,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/quorum/policy.ts",
     find: "const others = new Set([...holders].filter((id) => id !== leader));",
     replace: "const others = new Set(holders);",
-    why: "The ack of a leader that is not an eligible member does not count (docs/development/invariants.md#h5)",
+    why: "The ack of a leader that is not an eligible member does not count (design/invariants.md#h5)",
     script: "h5_leader_that_could_not_lead_before.txt",
   },
   {
@@ -26,7 +26,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/quorum/policy.ts",
     find: "return ruleset.members.some((m) => m.eligible && others.has(m.id) && hasQuorum(ruleset, m, others));",
     replace: "return ruleset.members.some((m) => hasQuorum(ruleset, m, others));",
-    why: "A leader that is not an eligible member needs a quorum of some eligible member (docs/development/invariants.md#h5)",
+    why: "A leader that is not an eligible member needs a quorum of some eligible member (design/invariants.md#h5)",
     script: "h5_quorum_needs_eligible_member.txt",
   },
   {
@@ -34,7 +34,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/quorum/policy.ts",
     find: "if (satisfiedAll(liveRulesets, leader, holders)) return lsn;",
     replace: "if (satisfiedAll(liveRulesets, leader, holders)) return sorted[0]?.[1] ?? lsn;",
-    why: "The quorum LSN is the LSN that every node of the quorum has flushed, not only the fastest (docs/development/commits.md#commits)",
+    why: "The quorum LSN is the LSN that every node of the quorum has flushed, not only the fastest (design/commits.md#commits)",
     script: "connections_that_do_not_count.txt",
   },
   {
@@ -42,7 +42,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/decide.ts",
     find: "return revokes(ruleset, known) && meetsCandidacy(ruleset, withCandidate, candidate);",
     replace: "return meetsCandidacy(ruleset, withCandidate, candidate);",
-    why: "No eligible leader outside the recruitment could form a quorum from nodes outside it (docs/development/elections.md#sufficient-recruitments)",
+    why: "No eligible leader outside the recruitment could form a quorum from nodes outside it (design/elections.md#sufficient-recruitments)",
     script: "revocation_beyond_candidacy.txt",
   },
   {
@@ -50,7 +50,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/decide.ts",
     find: "return revokes(ruleset, known) && meetsCandidacy(ruleset, withCandidate, candidate);",
     replace: "return revokes(ruleset, known);",
-    why: "The recruitment contains the candidate and a quorum for it (docs/development/elections.md#sufficient-recruitments)",
+    why: "The recruitment contains the candidate and a quorum for it (design/elections.md#sufficient-recruitments)",
     script: "candidacy_beyond_revocation.txt",
   },
   {
@@ -58,7 +58,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/decide.ts",
     find: "return rules.all.every((ruleset) => {",
     replace: "return [rules.newest].every((ruleset) => {",
-    why: "A recruitment satisfies every effective ruleset, not only the newest (docs/development/invariants.md#h1)",
+    why: "A recruitment satisfies every effective ruleset, not only the newest (design/invariants.md#h1)",
     script: "h1_undecided_ruleset_requires_both.txt",
   },
   {
@@ -66,7 +66,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/ruleset/effective_rulesets.ts",
     find: "effectiveRulesets: distinct([decided, ...pending].map((p) => p.ruleset)),",
     replace: "effectiveRulesets: distinct([decided, newest].map((p) => p.ruleset)),",
-    why: "All rulesets since the last decided one are in effect, including intermediate ones (docs/development/invariants.md#h2)",
+    why: "All rulesets since the last decided one are in effect, including intermediate ones (design/invariants.md#h2)",
     script: "h2_two_undecided.txt",
   },
   {
@@ -74,7 +74,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/ruleset/effective_rulesets.ts",
     find: "const newest = pending.at(-1) ?? decided;",
     replace: "pending = [];\n  const newest = decided;",
-    why: "A new leader completes an undecided ruleset (docs/development/membership.md#ruleset-changes)",
+    why: "A new leader completes an undecided ruleset (design/membership.md#ruleset-changes)",
     script: "h1_successor_outside_old_members.txt",
   },
   {
@@ -82,7 +82,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/ruleset/effective_rulesets.ts",
     find: "        if (marked !== undefined) {",
     replace: "        if (false) {",
-    why: "A decided marker supersedes the earlier rulesets (docs/development/membership.md#the-decided-mark)",
+    why: "A decided marker supersedes the earlier rulesets (design/membership.md#the-decided-mark)",
     script: "decided_ruleset_retires_old.txt",
   },
   {
@@ -90,7 +90,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/ruleset/effective_rulesets.ts",
     find: "pending = laterThan(record.number, pending);",
     replace: "",
-    why: "A void ruleset is not in effect (docs/development/membership.md#voiding-a-change)",
+    why: "A void ruleset is not in effect (design/membership.md#voiding-a-change)",
     script: "voided_ruleset_not_required.txt",
   },
   {
@@ -98,7 +98,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/ruleset/effective_rulesets.ts",
     find: "const binding = [base, ...pending].map(asProposed);",
     replace: "const binding = [base].map(asProposed);",
-    why: "Nodes report every effective ruleset to each other (docs/development/elections.md#recruitment)",
+    why: "Nodes report every effective ruleset to each other (design/elections.md#recruitment)",
     script: "h1_successor_outside_old_members.txt",
   },
   {
@@ -107,7 +107,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     find: "  if (a.timeline !== b.timeline) return a.timeline < b.timeline ? -1 : 1;\n  if (a.lsn !== b.lsn) return a.lsn < b.lsn ? -1 : 1;",
     replace:
       "  if (a.lsn !== b.lsn) return a.lsn < b.lsn ? -1 : 1;\n  if (a.timeline !== b.timeline) return a.timeline < b.timeline ? -1 : 1;",
-    why: "The position with the higher timeline wins, regardless of its LSN (docs/development/commits.md#terms-and-timelines)",
+    why: "The position with the higher timeline wins, regardless of its LSN (design/commits.md#terms-and-timelines)",
     script: "newest_before_longest.txt",
   },
   {
@@ -115,7 +115,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/wal/history.ts",
     find: "return ancestor !== undefined && position.lsn <= ancestor.end;",
     replace: "return ancestor !== undefined;",
-    why: "A position beyond the end of an ancestor is not contained in the history (docs/development/commits.md#terms-and-timelines)",
+    why: "A position beyond the end of an ancestor is not contained in the history (design/commits.md#terms-and-timelines)",
     script: "clone_cancelled_by_a_higher_term.txt",
   },
   {
@@ -123,7 +123,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/quorum/enforcement.ts",
     find: "const need = Math.max(1, failing + 1);",
     replace: "const need = Math.max(1, failing);",
-    why: "synchronous_standby_names releases no commit that does not satisfy the policy (docs/development/commits.md#commits)",
+    why: "synchronous_standby_names releases no commit that does not satisfy the policy (design/commits.md#commits)",
     script: "h1_undecided_ruleset_requires_both.txt",
   },
   {
@@ -131,7 +131,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/quorum/enforcement.ts",
     find: "satisfies ? Math.max(-1, ",
     replace: "satisfies ? Math.min(size, ",
-    why: "If several rulesets have no exact setting, the setting is stricter than each of them (docs/development/commits.md#commits)",
+    why: "If several rulesets have no exact setting, the setting is stricter than each of them (design/commits.md#commits)",
     script: "h1_undecided_ruleset_requires_both.txt",
   },
   {
@@ -139,7 +139,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/quorum/sync_standby_names.ts",
     find: "return `${id}@${term}`;",
     replace: "return id;",
-    why: "A follower's name contains the term, so that no connection of an older term counts (docs/development/commits.md#terms-and-timelines)",
+    why: "A follower's name contains the term, so that no connection of an older term counts (design/commits.md#terms-and-timelines)",
     script: "all_restarted_at_once.txt",
   },
 ];

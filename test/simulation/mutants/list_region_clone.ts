@@ -2,7 +2,7 @@ import type { Mutant } from "./mutant.js";
 
 const file = "src/core/standby/region_clone.ts";
 
-/** Guards of returning nodes, and of clones within a region (docs/development/regions.md#clones-within-a-region). */
+/** Guards of returning nodes, and of clones within a region (design/regions.md#clones-within-a-region). */
 export const REGION_CLONE_MUTANTS: readonly Mutant[] = [
   {
     name: "region-clone-from-witness",
@@ -17,7 +17,7 @@ export const REGION_CLONE_MUTANTS: readonly Mutant[] = [
     file,
     find: "    effectiveRulesetsOf(status.rulesets)?.newestNumber.term === term &&\n",
     replace: "",
-    why: "A clone that ends in an earlier term cannot replace diverged data (docs/development/invariants.md#h7)",
+    why: "A clone that ends in an earlier term cannot replace diverged data (design/invariants.md#h7)",
     script: "region_clone_sources.txt",
   },
   {

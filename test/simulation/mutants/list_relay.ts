@@ -3,14 +3,14 @@ import type { Mutant } from "./mutant.js";
 const STANDBY_MANAGER = "src/core/standby/standby_manager.ts";
 const ASSIGNMENT = "src/core/leader/relays.ts";
 
-/** Guards for nodes that stream from a relay (docs/development/regions.md#relays). */
+/** Guards for nodes that stream from a relay (design/regions.md#relays). */
 export const RELAY_MUTANTS: readonly Mutant[] = [
   {
     name: "relay-forwards-the-next-term",
     file: STANDBY_MANAGER,
     find: "!ctx.postgres.relay.mayHaveSlots",
     replace: "true",
-    why: "A relay drops its relay slots before it follows or leads another term (docs/development/invariants.md#h3)",
+    why: "A relay drops its relay slots before it follows or leads another term (design/invariants.md#h3)",
     script: "relay_ends_with_its_term.txt",
   },
   {
@@ -18,7 +18,7 @@ export const RELAY_MUTANTS: readonly Mutant[] = [
     file: STANDBY_MANAGER,
     find: "ctx.postgres.receiver?.relay === undefined && ",
     replace: "",
-    why: "Only the leader can show that the required WAL is gone (docs/development/regions.md#relays)",
+    why: "Only the leader can show that the required WAL is gone (design/regions.md#relays)",
     script: "relay_failure_causes_no_clone.txt",
   },
   {
@@ -26,7 +26,7 @@ export const RELAY_MUTANTS: readonly Mutant[] = [
     file: "src/core/standby/relay.ts",
     find: "if (code === null) return false;",
     replace: "if (code === null || Boolean(1)) return false;",
-    why: "A node returns to the leader when its relay fails (docs/development/regions.md#relays)",
+    why: "A node returns to the leader when its relay fails (design/regions.md#relays)",
     script: "relay_falls_back.txt",
   },
   {
@@ -34,7 +34,7 @@ export const RELAY_MUTANTS: readonly Mutant[] = [
     file: ASSIGNMENT,
     find: "mayCount(ruleset, ctx.self, node)",
     replace: "mayCount(ruleset, ctx.self, node) && Boolean(0)",
-    why: "A node whose copy may count streams from the leader (docs/development/regions.md#relays)",
+    why: "A node whose copy may count streams from the leader (design/regions.md#relays)",
     script: "relay_recalled_for_a_change.txt",
   },
   {
@@ -42,7 +42,7 @@ export const RELAY_MUTANTS: readonly Mutant[] = [
     file: ASSIGNMENT,
     find: " || leaderTransfer !== null ?",
     replace: " || (leaderTransfer !== null && Boolean(0)) ?",
-    why: "The target of a switchover streams from the leader (docs/development/regions.md#relays)",
+    why: "The target of a switchover streams from the leader (design/regions.md#relays)",
     script: "relay_recalled_for_a_switchover.txt",
   },
   {
@@ -50,7 +50,7 @@ export const RELAY_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/relays.ts",
     find: "postgres.relay.serveAtMs === null && ",
     replace: "",
-    why: "A node that could not create its relay slots is no relay for a while (docs/development/regions.md#relays)",
+    why: "A node that could not create its relay slots is no relay for a while (design/regions.md#relays)",
     script: "relay_cannot_create_slots.txt",
   },
 ];

@@ -10,14 +10,14 @@ const SUPERVISION = "src/core/view/supervision.ts";
 const ELECTED = "relocated_after_election.txt";
 const APART = "relocated_during_partition.txt";
 
-/** Guards against duplicate instances of one node (docs/development/rejoining.md#copied-nodes). */
+/** Guards against duplicate instances of one node (design/rejoining.md#copied-nodes). */
 export const RELOCATION_MUTANTS: readonly Mutant[] = [
   {
     name: "relocated-node-votes-immediately",
     file: "src/core/view/self.ts",
     find: '.vote === "full"',
     replace: '.vote === "full" || standingOf(state) === "relocating"',
-    why: "A relocated node votes only once no election can succeed with another instance (docs/development/rejoining.md#copied-nodes)",
+    why: "A relocated node votes only once no election can succeed with another instance (design/rejoining.md#copied-nodes)",
     script: NODE,
   },
   {
@@ -25,7 +25,7 @@ export const RELOCATION_MUTANTS: readonly Mutant[] = [
     file: "src/core/state/state.ts",
     find: "peers: peersOnDisk(durable, nowMs)",
     replace: "peers: {}",
-    why: "A member persists the relocation of another member (docs/development/rejoining.md#copied-nodes)",
+    why: "A member persists the relocation of another member (design/rejoining.md#copied-nodes)",
     script: NODE,
   },
   {
@@ -33,7 +33,7 @@ export const RELOCATION_MUTANTS: readonly Mutant[] = [
     file: RELOCATION,
     find: "  if (!isRelocationConfirmed(ctx.state())) return;\n",
     replace: "",
-    why: "A relocated node waits until enough members have recorded it that no election can succeed with another instance (docs/development/rejoining.md#copied-nodes)",
+    why: "A relocated node waits until enough members have recorded it that no election can succeed with another instance (design/rejoining.md#copied-nodes)",
     script: BACK,
   },
   {
@@ -41,7 +41,7 @@ export const RELOCATION_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/relocation.ts",
     find: "every((ruleset) => revokes(ruleset, confirmed))",
     replace: "every(() => confirmed.size > 1)",
-    why: "A leader that has not learned of the relocation may complete commits with another instance (docs/development/rejoining.md#copied-nodes)",
+    why: "A leader that has not learned of the relocation may complete commits with another instance (design/rejoining.md#copied-nodes)",
     script: APART,
   },
   {
@@ -49,7 +49,7 @@ export const RELOCATION_MUTANTS: readonly Mutant[] = [
     file: "src/core/acceptor/acceptor.ts",
     find: '  if (standing === "relocating") {\n',
     replace: "  if (false) {\n",
-    why: "A leader would count the acks of a stale instance, and unreachable nodes may elect without it (docs/development/rejoining.md#copied-nodes)",
+    why: "A leader would count the acks of a stale instance, and unreachable nodes may elect without it (design/rejoining.md#copied-nodes)",
     script: BACK,
   },
   {
@@ -57,7 +57,7 @@ export const RELOCATION_MUTANTS: readonly Mutant[] = [
     file: "src/core/acceptor/reverted_snapshot.ts",
     find: "    ...(isSuperseded ? { location: LOCATION_SUPERSEDED } : {}),\n",
     replace: "",
-    why: "An instance that learns of a later relocation stays inactive until the node has relocated back (docs/development/rejoining.md#copied-nodes)",
+    why: "An instance that learns of a later relocation stays inactive until the node has relocated back (design/rejoining.md#copied-nodes)",
     script: BACK,
   },
   {
@@ -65,7 +65,7 @@ export const RELOCATION_MUTANTS: readonly Mutant[] = [
     file: RELOCATION,
     find: ", conditionalVote: durable.hadData",
     replace: "",
-    why: "PostgreSQL may have kept running after its data was copied, so the vote of the copy is conditional (docs/development/rejoining.md#copied-nodes)",
+    why: "PostgreSQL may have kept running after its data was copied, so the vote of the copy is conditional (design/rejoining.md#copied-nodes)",
     script: EARLY,
   },
   {
@@ -73,7 +73,7 @@ export const RELOCATION_MUTANTS: readonly Mutant[] = [
     file: "src/core/acceptor/reverted_snapshot.ts",
     find: " && !isVoteUnsafe(ctx.state())",
     replace: "",
-    why: "A node that may lack WAL that it acknowledged must not represent a quorum (docs/development/rejoining.md#restored-and-foreign-data)",
+    why: "A node that may lack WAL that it acknowledged must not represent a quorum (design/rejoining.md#restored-and-foreign-data)",
     script: "restored_streams_and_lags.txt",
   },
   {
@@ -81,7 +81,7 @@ export const RELOCATION_MUTANTS: readonly Mutant[] = [
     file: RELOCATION,
     find: "  if (durable.hadData && durable.adopting == null && newestTrustedRulesets(ctx.state()) === undefined) return;\n",
     replace: "",
-    why: "The configuration of a copy may list fewer nodes than the ruleset in its WAL (docs/development/rejoining.md#copied-nodes)",
+    why: "The configuration of a copy may list fewer nodes than the ruleset in its WAL (design/rejoining.md#copied-nodes)",
     script: EARLY,
   },
   {
@@ -89,7 +89,7 @@ export const RELOCATION_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/follow_calls.ts",
     find: "    if (isStaleInstance(ctx.state(), id)) continue;\n",
     replace: "",
-    why: "A stale instance may receive Follow before it learns of the relocation (docs/development/rejoining.md#copied-nodes)",
+    why: "A stale instance may receive Follow before it learns of the relocation (design/rejoining.md#copied-nodes)",
     script: BACK,
   },
   {
@@ -104,7 +104,7 @@ export const RELOCATION_MUTANTS: readonly Mutant[] = [
         replace: "leaseAsk !== undefined",
       },
     ],
-    why: "The former server of a moved node could take the slot back, and acknowledge commits while the copy votes (docs/development/rejoining.md#copied-nodes)",
+    why: "The former server of a moved node could take the slot back, and acknowledge commits while the copy votes (design/rejoining.md#copied-nodes)",
     script: MOVED_STANDBY,
   },
   {
@@ -112,7 +112,7 @@ export const RELOCATION_MUTANTS: readonly Mutant[] = [
     file: RELOCATION,
     find: "  promiseHighestTerm(ctx);\n",
     replace: "",
-    why: "The original may have helped to elect a later leader (docs/development/rejoining.md#copied-nodes)",
+    why: "The original may have helped to elect a later leader (design/rejoining.md#copied-nodes)",
     script: ELECTED,
   },
   {
@@ -120,7 +120,7 @@ export const RELOCATION_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/relocation.ts",
     find: "status.copied !== true",
     replace: "status.copied !== false",
-    why: "The originals of two copies may have elected a leader with a third node (docs/development/rejoining.md#copied-nodes)",
+    why: "The originals of two copies may have elected a leader with a third node (design/rejoining.md#copied-nodes)",
     script: ELECTED,
   },
   {
@@ -129,7 +129,7 @@ export const RELOCATION_MUTANTS: readonly Mutant[] = [
     find: "copy.id === writer &&",
     replace: "copy.id === writer && Boolean(0) &&",
     also: [{ file: "src/core/proposal/committed.ts", find: "ruleset.members.length === 1", replace: "Boolean(1)" }],
-    why: "A primary that has outlived its copy may have committed with former servers alone (docs/development/rejoining.md#conditional-votes)",
+    why: "A primary that has outlived its copy may have committed with former servers alone (design/rejoining.md#conditional-votes)",
     script: "relocated_outdated_leader.txt",
   },
   {
@@ -137,7 +137,7 @@ export const RELOCATION_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/peers.ts",
     find: "!reportsVote(peer.status)",
     replace: "!peer.status.voter",
-    why: "A leader whose followers are all copies needs their grants until they have caught up (docs/development/rejoining.md#conditional-votes)",
+    why: "A leader whose followers are all copies needs their grants until they have caught up (design/rejoining.md#conditional-votes)",
     script: "relocated_standbys_keep_leader.txt",
   },
   {
@@ -145,7 +145,7 @@ export const RELOCATION_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/self.ts",
     find: ' || rightsOf(standingOf(state)).vote === "conditional"',
     replace: "",
-    why: "A moved leader may be the only possible candidate (docs/development/rejoining.md#conditional-votes)",
+    why: "A moved leader may be the only possible candidate (design/rejoining.md#conditional-votes)",
     script: "relocated_leader_during_pause.txt",
   },
   {
@@ -153,7 +153,7 @@ export const RELOCATION_MUTANTS: readonly Mutant[] = [
     file: "src/core/coordinator/leases_to_await.ts",
     find: "reply.fencedUntil >= term",
     replace: "term >= TERM_NONE",
-    why: "A copy replies under the leader's name while the primary is still running (docs/development/leases.md#leases)",
+    why: "A copy replies under the leader's name while the primary is still running (design/leases.md#leases)",
     script: MOVED_LEADER,
   },
   {
@@ -168,7 +168,7 @@ export const RELOCATION_MUTANTS: readonly Mutant[] = [
         replace: "copied === true && moved !== undefined && !voter",
       },
     ],
-    why: "Only the incarnation and location that led can report that a primary has stopped (docs/development/leases.md#leases)",
+    why: "Only the incarnation and location that led can report that a primary has stopped (design/leases.md#leases)",
     script: MOVED_LEADER,
   },
   {
@@ -176,7 +176,7 @@ export const RELOCATION_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/slots.ts",
     find: " && !mayDisplace(ctx, leading, id)",
     replace: " && !(mayDisplace(ctx, leading, id) && Boolean(0))",
-    why: "A server without a sidecar would keep a new incarnation out forever (docs/development/rejoining.md#copied-nodes)",
+    why: "A server without a sidecar would keep a new incarnation out forever (design/rejoining.md#copied-nodes)",
     script: "moved_without_data.txt",
   },
   {
@@ -184,7 +184,7 @@ export const RELOCATION_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/slots.ts",
     find: " !== undefined) displaceServer(ctx, id);",
     replace: " === undefined) displaceServer(ctx, id);",
-    why: "The position of the former server would make an empty node a member (docs/development/invariants.md#h8)",
+    why: "The position of the former server would make an empty node a member (design/invariants.md#h8)",
     script: "moved_without_data.txt",
   },
 ];

@@ -7,7 +7,7 @@ export const REPLICATION_LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/wal_receipt.ts",
     find: "receivedMs + holdMs(leaseMs)",
     replace: "receivedMs + 0 * leaseMs",
-    why: "A follower honors a lease from its last receipt of WAL (docs/development/leases.md#replication-lease)",
+    why: "A follower honors a lease from its last receipt of WAL (design/leases.md#replication-lease)",
     script: "unsupervised_failover.txt",
   },
   {
@@ -15,7 +15,7 @@ export const REPLICATION_LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/wal_receipt.ts",
     find: "lsn: flushLsn, seenMs: ctx.nowMs,",
     replace: "lsn: flushLsn,",
-    why: "The lease counts from when the follower saw its last flush position (docs/development/leases.md#replication-lease)",
+    why: "The lease counts from when the follower saw its last flush position (design/leases.md#replication-lease)",
     script: "unsupervised_failover.txt",
   },
   {
@@ -23,7 +23,7 @@ export const REPLICATION_LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/state/lease.ts",
     find: "timings.honorsReplicationLease && longestMs > 0",
     replace: "Boolean(0) && longestMs > 0",
-    why: "A restarted follower still honors the lease (docs/development/leases.md#replication-lease)",
+    why: "A restarted follower still honors the lease (design/leases.md#replication-lease)",
     script: "unsupervised_followers_restart.txt",
   },
   {
@@ -31,7 +31,7 @@ export const REPLICATION_LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/failsafe_proof.ts",
     find: "confirmed.length < need",
     replace: "confirmed.length < 0 * need",
-    why: "A proof needs a quorum (docs/development/leases.md#replication-lease)",
+    why: "A proof needs a quorum (design/leases.md#replication-lease)",
     script: "unsupervised_cut_off.txt",
   },
   {
@@ -39,7 +39,7 @@ export const REPLICATION_LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/failsafe_proof.ts",
     find: "?? -1n) >= lsn",
     replace: "?? -1n) >= 0n * lsn",
-    why: "The quorum must have flushed the record that was written after the timestamp (docs/development/leases.md#replication-lease)",
+    why: "The quorum must have flushed the record that was written after the timestamp (design/leases.md#replication-lease)",
     script: "unsupervised_cut_off.txt",
   },
   {
@@ -47,7 +47,7 @@ export const REPLICATION_LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/sidecar_restart/failsafe_plan.ts",
     find: "needsLease ? leaseMs - leaseFenceMs",
     replace: "needsLease ? 2 * leaseMs - leaseFenceMs",
-    why: "The primary relies on no more than the followers honor (docs/development/leases.md#replication-lease)",
+    why: "The primary relies on no more than the followers honor (design/leases.md#replication-lease)",
     script: "unsupervised_failover.txt",
   },
   {
@@ -55,7 +55,7 @@ export const REPLICATION_LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/replication_lease.ts",
     find: "Math.min(leaseMs, honored.ms)",
     replace: "Math.max(leaseMs, honored.ms)",
-    why: "Only followers that have confirmed the lease count (docs/development/leases.md#replication-lease)",
+    why: "Only followers that have confirmed the lease count (design/leases.md#replication-lease)",
     script: "unsupervised_older_followers.txt",
   },
   {
@@ -63,7 +63,7 @@ export const REPLICATION_LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/replication_lease.ts",
     find: "leading?.term !== term",
     replace: "Boolean(1) || leading?.term !== term",
-    why: "A live sidecar treats a proof as grants (docs/development/leases.md#replication-lease)",
+    why: "A live sidecar treats a proof as grants (design/leases.md#replication-lease)",
     script: "unsupervised_grpc_blocked.txt",
   },
   {
@@ -71,7 +71,7 @@ export const REPLICATION_LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/sidecar_restart/reattach.ts",
     find: "if (recorded !== undefined) inheritHonored",
     replace: "if (Boolean(0) && recorded !== undefined) inheritHonored",
-    why: "A restarted leader keeps its plan while the followers' sidecars are down (docs/development/leases.md#replication-lease)",
+    why: "A restarted leader keeps its plan while the followers' sidecars are down (design/leases.md#replication-lease)",
     script: "unsupervised_all_sidecars_dead.txt",
   },
   {
@@ -79,7 +79,7 @@ export const REPLICATION_LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/wal_receipt.ts",
     find: "if (isAlone)",
     replace: "if (Boolean(0) && isAlone)",
-    why: "New WAL counts as a heartbeat (docs/development/detection.md#unsupervised-primary)",
+    why: "New WAL counts as a heartbeat (design/detection.md#unsupervised-primary)",
     script: "unsupervised_leader_stalls.txt",
   },
   {
@@ -87,7 +87,7 @@ export const REPLICATION_LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/unsupervised.ts",
     find: "sinceMs + config.timings.unsupervisedMs",
     replace: "sinceMs + 100 * config.timings.unsupervisedMs",
-    why: "Followers replace an unsupervised primary after the limit (docs/development/detection.md#unsupervised-primary)",
+    why: "Followers replace an unsupervised primary after the limit (design/detection.md#unsupervised-primary)",
     script: "unsupervised_replaced_at_the_limit.txt",
   },
 ];

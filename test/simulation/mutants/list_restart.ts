@@ -7,7 +7,7 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
     file: "src/core/sidecar_restart/restart_record.ts",
     find: 'leading.decidedMarker !== "durable" || ',
     replace: "",
-    why: "A leader with an undecided ruleset leaves no restart record, because the next sidecar would treat it as decided (docs/development/leases.md#sidecar-restarts)",
+    why: "A leader with an undecided ruleset leaves no restart record, because the next sidecar would treat it as decided (design/leases.md#sidecar-restarts)",
     script: "adopted_after_a_change.txt",
   },
   {
@@ -15,7 +15,7 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
     file: "src/core/sidecar_restart/restart_record.ts",
     find: "if (subterm === number.subterm) return rulesets;",
     replace: "if (subterm >= number.subterm) return rulesets;",
-    why: "The next sidecar does not reuse the number of a change that was rolled back (docs/development/leases.md#sidecar-restarts)",
+    why: "The next sidecar does not reuse the number of a change that was rolled back (design/leases.md#sidecar-restarts)",
     script: "sidecar_dies_after_a_voided_change.txt",
   },
   {
@@ -23,7 +23,7 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
     file: "src/core/sidecar_restart/reattach.ts",
     find: "if (fault !== null) return fault;",
     replace: "",
-    why: "A sidecar reattaches to a primary only if synchronous_standby_names matches its ruleset (docs/development/leases.md#sidecar-restarts)",
+    why: "A sidecar reattaches to a primary only if synchronous_standby_names matches its ruleset (design/leases.md#sidecar-restarts)",
     script: "restarted_sidecar_in_doubt.txt",
   },
   {
@@ -31,7 +31,7 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
     file: "src/core/sidecar_restart/reattach.ts",
     find: "|| compareNumbers(rules.newestNumber, settled) !== 0)",
     replace: ")",
-    why: "A sidecar reattaches to a primary only if the newest ruleset was decided (docs/development/leases.md#sidecar-restarts)",
+    why: "A sidecar reattaches to a primary only if the newest ruleset was decided (design/leases.md#sidecar-restarts)",
     script: "adopted_after_a_change.txt",
   },
   {
@@ -39,7 +39,7 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
     file: "src/core/sidecar_restart/reattach.ts",
     find: "if (serverTerm !== promise.term ||",
     replace: "if (serverTerm > promise.term ||",
-    why: "A sidecar reattaches to PostgreSQL only in the term that the node has promised (docs/development/leases.md#sidecar-restarts)",
+    why: "A sidecar reattaches to PostgreSQL only in the term that the node has promised (design/leases.md#sidecar-restarts)",
     script: "restarted_sidecar_in_doubt.txt",
   },
   {
@@ -47,7 +47,7 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
     file: "src/core/sidecar_restart/reattach.ts",
     find: "(untilMs <= ctx.nowMs && !isGuarded)",
     replace: "(untilMs < 0 && !isGuarded)",
-    why: "A sidecar reattaches to a primary only while its lease has not expired (docs/development/leases.md#sidecar-restarts)",
+    why: "A sidecar reattaches to a primary only while its lease has not expired (design/leases.md#sidecar-restarts)",
     script: "killed_leader_adopted.txt",
   },
   {
@@ -55,7 +55,7 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/lease_held.ts",
     find: "if (lease.servesUntilMs > 0 && grant.stampMs < (leading.establishedMs ?? 0)) return;",
     replace: "",
-    why: "A response to the previous sidecar does not shorten the extended lease obtained for the restart (docs/development/leases.md#sidecar-restarts)",
+    why: "A response to the previous sidecar does not shorten the extended lease obtained for the restart (design/leases.md#sidecar-restarts)",
     script: "restart_lease_outlasts_old_grant.txt",
   },
   {
@@ -63,7 +63,7 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
     file: "src/core/sidecar_restart/restart_record.ts",
     find: " || isSwitchingOver(state)) return null;",
     replace: ") return null;",
-    why: "A leader that is handing over leaves no restart record, because client access may be closing (docs/development/leases.md#sidecar-restarts)",
+    why: "A leader that is handing over leaves no restart record, because client access may be closing (design/leases.md#sidecar-restarts)",
     script: "killed_leader_adopted.txt",
   },
   {
@@ -71,7 +71,7 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
     file: "src/sidecar/event_loop/loop.ts",
     find: "    this.ports.fencingWatchdog.update(result.state);\n",
     replace: "    if (result.state.volatile.leading !== null) this.ports.fencingWatchdog.update(result.state);\n",
-    why: "The fencing watchdog is notified immediately when a term ends, so that no later sidecar resumes it (docs/development/leases.md#sidecar-restarts)",
+    why: "The fencing watchdog is notified immediately when a term ends, so that no later sidecar resumes it (design/leases.md#sidecar-restarts)",
     script: "killed_leader_adopted.txt",
   },
   {
@@ -79,7 +79,7 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/lease_granted.ts",
     find: "const leaseMs = Math.max(ordinaryMs, grantedMs);",
     replace: "const leaseMs = ordinaryMs;",
-    why: "A follower that has granted an extended lease persists it and reports it after a restart (docs/development/leases.md#leases)",
+    why: "A follower that has granted an extended lease persists it and reports it after a restart (design/leases.md#leases)",
     script: "detach_with_extended_lease.txt",
   },
   {
@@ -87,7 +87,7 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/lease_granted.ts",
     find: "Object.values(lease.granted).some(({ untilMs }) => untilMs > coveredUntilMs)",
     replace: "Object.values(lease.granted).length < 0",
-    why: "The persisted lease duration decreases only when every longer grant has expired (docs/development/leases.md#leases)",
+    why: "The persisted lease duration decreases only when every longer grant has expired (design/leases.md#leases)",
     script: "detach_with_extended_lease.txt",
   },
   {
@@ -95,7 +95,7 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/lease.ts",
     find: "if (ctx.volatile.lease.servesUntilMs > 0 && holdsLease(",
     replace: "if (ctx.volatile.lease.servesUntilMs < 0 && holdsLease(",
-    why: "An extended lease holds only under the ruleset for which it was granted (docs/development/leases.md#sidecar-restarts)",
+    why: "An extended lease holds only under the ruleset for which it was granted (design/leases.md#sidecar-restarts)",
     script: "detach_with_extended_lease.txt",
   },
 ];

@@ -2,7 +2,7 @@ import type { Mutant } from "./mutant.js";
 
 const GUARD = "src/core/proposal/restarted_region.ts";
 const EVIDENCE = "src/core/acceptor/region_evidence.ts";
-const SECTION = "(docs/development/regions.md#restarted-regions)";
+const SECTION = "(design/regions.md#restarted-regions)";
 
 /** Guards of a region that restarts after it may have been force-removed. */
 export const RESTARTED_REGION_MUTANTS: readonly Mutant[] = [

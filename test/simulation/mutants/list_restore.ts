@@ -7,7 +7,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     file: "src/core/acceptor/acceptor.ts",
     find: "if (request.restores === true) ctx.persist({ restoreTerm: request.term });",
     replace: "",
-    why: "A node persists that a term is that of a restore (docs/development/bootstrap.md#restores)",
+    why: "A node persists that a term is that of a restore (design/bootstrap.md#restores)",
     script: "restore_and_undo.txt",
   },
   {
@@ -15,7 +15,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/follow_calls.ts",
     find: "restoreTerm: ctx.durable.restoreTerm,",
     replace: "",
-    why: "A node that missed the recruitment learns of the restore from its leader (docs/development/bootstrap.md#restores)",
+    why: "A node that missed the recruitment learns of the restore from its leader (design/bootstrap.md#restores)",
     script: "restore_observers.txt",
   },
   {
@@ -23,7 +23,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     file: "src/core/standby/standby_manager.ts",
     find: "keepPrevious === null ? swap : { ...swap, keepPrevious }",
     replace: "swap",
-    why: "A clone keeps the data that a restore replaced (docs/development/bootstrap.md#restores)",
+    why: "A clone keeps the data that a restore replaced (design/bootstrap.md#restores)",
     script: "restore_interrupted_undo.txt",
   },
   {
@@ -31,7 +31,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     file: "src/core/standby/rewind.ts",
     find: "previousDataToKeep(ctx.state()) !== null",
     replace: "Boolean(0)",
-    why: "Data that a restore replaced is not rewound (docs/development/bootstrap.md#restores)",
+    why: "Data that a restore replaced is not rewound (design/bootstrap.md#restores)",
     script: "restore_and_undo.txt",
   },
   {
@@ -39,7 +39,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/restore.ts",
     find: "decidedTerm > term ? null",
     replace: "decidedTerm < 0n ? null",
-    why: "Data with a later decided marker needs no protection (docs/development/bootstrap.md#restores)",
+    why: "Data with a later decided marker needs no protection (design/bootstrap.md#restores)",
     script: "restore_and_undo.txt",
   },
   {
@@ -47,7 +47,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/restore.ts",
     find: "decidedTerm > term ? null",
     replace: "postgres.position.timeline >= term ? null",
-    why: "The data of an undo that did not take effect is kept too (docs/development/bootstrap.md#restores)",
+    why: "The data of an undo that did not take effect is kept too (design/bootstrap.md#restores)",
     script: "restore_interrupted_undo.txt",
   },
   {
@@ -55,7 +55,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     file: "src/core/standby/promoted_copy.ts",
     find: 'data === "absent" ? null : { term, position }',
     replace: "null",
-    why: "The restoring node keeps its own data (docs/development/bootstrap.md#restores)",
+    why: "The restoring node keeps its own data (design/bootstrap.md#restores)",
     script: "restore_single_member.txt",
   },
   {
@@ -63,7 +63,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     file: "src/core/standby/delayed.ts",
     find: "ctx.postgres.position.timeline <= (ctx.durable.restoreTerm ?? TERM_NONE)",
     replace: "Boolean(0)",
-    why: "A delayed observer keeps the WAL that a restore replaced (docs/development/bootstrap.md#restores)",
+    why: "A delayed observer keeps the WAL that a restore replaced (design/bootstrap.md#restores)",
     script: "restore_observers.txt",
   },
   {
@@ -71,7 +71,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/restore.ts",
     find: " && !history.ancestors.some(isRestoreAhead)",
     replace: "",
-    why: "No node streams through the timeline of a restore (docs/development/bootstrap.md#restores)",
+    why: "No node streams through the timeline of a restore (design/bootstrap.md#restores)",
     script: "restore_is_never_streamed.txt",
   },
   {
@@ -79,7 +79,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     file: "src/core/acceptor/catch_up.ts",
     find: "mayCrossRestore(ctx, postgres.finalPosition.position, position)",
     replace: "Boolean(0)",
-    why: "No candidate catches up through the timeline of a restore (docs/development/bootstrap.md#restores)",
+    why: "No candidate catches up through the timeline of a restore (design/bootstrap.md#restores)",
     script: "restore_is_never_streamed.txt",
   },
   {
@@ -87,7 +87,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     file: "src/core/standby/standby_manager.ts",
     find: "mayBeWithinRestore(ctx, ready.position, following.term)",
     replace: "false",
-    why: "A clone does not end on the timeline of a restore (docs/development/bootstrap.md#restores)",
+    why: "A clone does not end on the timeline of a restore (design/bootstrap.md#restores)",
     script: "restore_is_never_streamed.txt",
   },
   {
@@ -95,7 +95,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     file: "src/core/coordinator/recruiting.ts",
     find: "if (!election.restores) concludeRecruitment",
     replace: "concludeRecruitment",
-    why: "No candidate is promoted in the term of a restore (docs/development/bootstrap.md#restores)",
+    why: "No candidate is promoted in the term of a restore (design/bootstrap.md#restores)",
     script: "restore_and_undo.txt",
   },
   {
@@ -103,7 +103,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     file: "src/core/coordinator/restoring.ts",
     find: "election === null || isElectionSuperseded(ctx, election)",
     replace: "election === null",
-    why: "A later promise ends the restore before its swap (docs/development/bootstrap.md#restores)",
+    why: "A later promise ends the restore before its swap (design/bootstrap.md#restores)",
     script: "restore_superseded.txt",
   },
   {
@@ -111,7 +111,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     file: "src/core/standby/promoted_copy.ts",
     find: "expected !== null && systemIdentifier !== expected",
     replace: "Boolean(0)",
-    why: "A restore keeps the system identifier (docs/development/bootstrap.md#restores)",
+    why: "A restore keeps the system identifier (design/bootstrap.md#restores)",
     script: "restore_superseded.txt",
   },
   {
@@ -119,7 +119,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     file: "src/core/coordinator/coordinator.ts",
     find: "if (restoring !== null) return reportRestore(ctx, restoring);",
     replace: "",
-    why: "The other nodes wait for a restore (docs/development/bootstrap.md#restores)",
+    why: "The other nodes wait for a restore (design/bootstrap.md#restores)",
     script: "restore_slow_promotion.txt",
   },
   {
@@ -127,7 +127,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/restore.ts",
     find: "missing.length > 0",
     replace: "Boolean(0)",
-    why: "A restore recruits every member (docs/development/bootstrap.md#restores)",
+    why: "A restore recruits every member (design/bootstrap.md#restores)",
     script: "restore_refused.txt",
   },
   {
@@ -135,7 +135,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/restore.ts",
     find: "nonVoters.length > 0",
     replace: "Boolean(0)",
-    why: "Every member's position counts, or the recorded state may lack a commit (docs/development/bootstrap.md#restores)",
+    why: "Every member's position counts, or the recorded state may lack a commit (design/bootstrap.md#restores)",
     script: "restore_refused.txt",
   },
   {
@@ -143,7 +143,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     file: "src/core/operations/restore.ts",
     find: "older.length === 0",
     replace: "Boolean(1)",
-    why: "No reachable node runs a version that would discard its data (docs/development/bootstrap.md#restores)",
+    why: "No reachable node runs a version that would discard its data (design/bootstrap.md#restores)",
     script: "restore_refused.txt",
   },
   {
@@ -151,7 +151,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/restore.ts",
     find: "holders.length === 0",
     replace: "Boolean(0)",
-    why: "A data node has the state that an undo returns to (docs/development/bootstrap.md#restores)",
+    why: "A data node has the state that an undo returns to (design/bootstrap.md#restores)",
     script: "restore_refused.txt",
   },
   {
@@ -159,7 +159,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/restore.ts",
     find: "rules.effectiveRulesets.length > 1",
     replace: "Boolean(0)",
-    why: "A restore starts from a single ruleset (docs/development/bootstrap.md#restores)",
+    why: "A restore starts from a single ruleset (design/bootstrap.md#restores)",
     script: "restore_refused.txt",
   },
   {
@@ -167,7 +167,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/restore.ts",
     find: "newest.find(isReplayed)",
     replace: "newest[0]",
-    why: "A restore reads the rulesets as of the newest position (docs/development/bootstrap.md#restores)",
+    why: "A restore reads the rulesets as of the newest position (design/bootstrap.md#restores)",
     script: "restore_without_leader.txt",
   },
   {
@@ -175,7 +175,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/restore.ts",
     find: "holders.length > 0",
     replace: "Boolean(0)",
-    why: "A bootstrap from a backup needs empty nodes (docs/development/bootstrap.md#restores)",
+    why: "A bootstrap from a backup needs empty nodes (design/bootstrap.md#restores)",
     script: "restore_refused.txt",
   },
   {
@@ -183,7 +183,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     file: "src/core/operations/restore.ts",
     find: "request.lastRestoreTerm !== (ctx.durable.restoreTerm ?? TERM_NONE)",
     replace: "Boolean(0)",
-    why: "A repeated request replaces the state only once (docs/development/bootstrap.md#restores)",
+    why: "A repeated request replaces the state only once (design/bootstrap.md#restores)",
     script: "restore_and_undo.txt",
   },
   {
@@ -191,7 +191,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     file: "src/core/operations/restore.ts",
     find: "request.minTerm > next ? request.minTerm : next",
     replace: "next",
-    why: "The term of a restore is above the archive's timelines (docs/development/bootstrap.md#restores)",
+    why: "The term of a restore is above the archive's timelines (design/bootstrap.md#restores)",
     script: "restore_bootstrap.txt",
   },
 ];

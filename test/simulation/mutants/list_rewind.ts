@@ -10,7 +10,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     file: REWIND,
     find: "  ctx.persist({ nonVoter: true });\n  ctx.operate(",
     replace: "  ctx.operate(",
-    why: "A node persists that it is a non-voter before a rewind starts (docs/development/rejoining.md#rejoining)",
+    why: "A node persists that it is a non-voter before a rewind starts (design/rejoining.md#rejoining)",
     script: "rewind_crashes.txt",
   },
   {
@@ -18,7 +18,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     file: "src/core/standby/rewind.ts",
     find: "keepPositionOnlyVote(ctx, old);",
     replace: "",
-    why: "A rewinding node keeps its vote (docs/development/rejoining.md#votes-during-a-rewind)",
+    why: "A rewinding node keeps its vote (design/rejoining.md#votes-during-a-rewind)",
     script: "rewind_keeps_vote.txt",
   },
   {
@@ -26,7 +26,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/position_only_vote.ts",
     find: "if (hasVote(ctx)) ctx.persist(",
     replace: "ctx.persist(",
-    why: "A non-voter gets no position-only vote (docs/development/rejoining.md#votes-during-a-rewind)",
+    why: "A non-voter gets no position-only vote (design/rejoining.md#votes-during-a-rewind)",
     script: "rewind_of_a_non_voter.txt",
   },
   {
@@ -34,7 +34,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/decide.ts",
     find: ".filter((a) => comparePositions(a.rewindsFrom, position) <= 0)",
     replace: "",
-    why: "A position-only vote counts only at or beyond its position (docs/development/rejoining.md#votes-during-a-rewind)",
+    why: "A position-only vote counts only at or beyond its position (design/rejoining.md#votes-during-a-rewind)",
     script: "rewind_keeps_vote.txt",
   },
   {
@@ -42,7 +42,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     file: "src/core/standby/reports.ts",
     find: "  endPositionOnlyVote(ctx, position);\n",
     replace: "",
-    why: "A position-only vote ends before the node streams (docs/development/rejoining.md#votes-during-a-rewind)",
+    why: "A position-only vote ends before the node streams (design/rejoining.md#votes-during-a-rewind)",
     script: "rewound_and_votes_again.txt",
   },
   {
@@ -50,7 +50,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     file: "src/core/acceptor/start_relocation.ts",
     find: "dropPositionOnlyVote(ctx);",
     replace: "",
-    why: "A copied state file has no position-only vote (docs/development/rejoining.md#votes-during-a-rewind)",
+    why: "A copied state file has no position-only vote (design/rejoining.md#votes-during-a-rewind)",
     script: "rewind_keeps_vote.txt",
   },
   {
@@ -58,7 +58,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     file: "src/core/standby/standby_manager.ts",
     find: "? rewindsFrom :",
     replace: "? POSITION_EMPTY :",
-    why: "A clone after a failed rewind covers the old position (docs/development/rejoining.md#votes-during-a-rewind)",
+    why: "A clone after a failed rewind covers the old position (design/rejoining.md#votes-during-a-rewind)",
     script: "rewind_keeps_vote.txt",
   },
   {
@@ -66,7 +66,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/peers.ts",
     find: " && peer.status.rewindsFrom === undefined",
     replace: "",
-    why: "The lease grants of a rewinding node count (docs/development/rejoining.md#votes-during-a-rewind)",
+    why: "The lease grants of a rewinding node count (design/rejoining.md#votes-during-a-rewind)",
     script: "rewind_keeps_vote.txt",
   },
   {
@@ -74,7 +74,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     file: REWIND,
     find: 'if (facts.others === "suffice" && facts.checkpointed) return { method: "rewind" };',
     replace: 'if (facts.others === "suffice") return { method: "rewind" };',
-    why: "A rewind waits for the new leader's first checkpoint, before which pg_rewind does nothing (docs/development/postgres.md#trap-8)",
+    why: "A rewind waits for the new leader's first checkpoint, before which pg_rewind does nothing (design/postgres.md#trap-8)",
     script: "rewind_before_the_checkpoint.txt",
   },
   {
@@ -82,7 +82,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     file: "src/core/status/status.ts",
     find: 'checkpointed: leading?.checkpoint === "done",',
     replace: 'checkpointed: leading != null && leading.checkpoint !== "due",',
-    why: "The leader reports its checkpoint when it has completed, not when it was requested (docs/development/postgres.md#trap-8)",
+    why: "The leader reports its checkpoint when it has completed, not when it was requested (design/postgres.md#trap-8)",
     script: "rewind_before_the_checkpoint.txt",
   },
   {
@@ -90,7 +90,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     file: REWIND,
     find: '  return suffice(streaming) ? "suffice" : suffice(reachable) ? "not_yet" : "too_few";',
     replace: '  return suffice(streaming) || true ? "suffice" : "too_few";',
-    why: "A node whose vote is needed clones instead of rewinding (docs/development/rejoining.md#rejoining)",
+    why: "A node whose vote is needed clones instead of rewinding (design/rejoining.md#rejoining)",
     script: "clone_since_the_vote_is_needed.txt",
   },
   {
@@ -98,7 +98,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     file: REWIND,
     find: "    if (id === leader || peer.status.streaming) streaming.push(id);",
     replace: "    streaming.push(id);",
-    why: "A node that is about to rewind does not count as a voter for another rewind (docs/development/rejoining.md#rejoining)",
+    why: "A node that is about to rewind does not count as a voter for another rewind (design/rejoining.md#rejoining)",
     script: "clone_since_the_vote_is_needed.txt",
   },
   {
@@ -106,7 +106,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     file: "src/core/state/postgres.ts",
     find: 'return data.rewindIncomplete === true ? "rewind_incomplete" : data.present',
     replace: "return data.present",
-    why: "PostgreSQL is never started on data from an interrupted rewind (docs/development/rejoining.md#rejoining)",
+    why: "PostgreSQL is never started on data from an interrupted rewind (design/rejoining.md#rejoining)",
     script: "rewind_crashes.txt",
   },
   {
@@ -114,7 +114,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     file: REWIND,
     find: '  return remaining === "present" && (before === "rewind_incomplete" || failed === "rewind")\n    ? "rewind_incomplete"\n    : remaining;',
     replace: "  return remaining;",
-    why: "Data left by a failed rewind has no valid position (docs/development/rejoining.md#rejoining)",
+    why: "Data left by a failed rewind has no valid position (design/rejoining.md#rejoining)",
     script: "rewind_crashes.txt",
   },
   {
@@ -122,7 +122,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     file: DAMAGED_WAL,
     find: "  ctx.persist({ nonVoter: true });\n",
     replace: "",
-    why: "A node with damaged WAL persists that it is a non-voter before a clone replaces its data (docs/development/rejoining.md#damaged-wal)",
+    why: "A node with damaged WAL persists that it is a non-voter before a clone replaces its data (design/rejoining.md#damaged-wal)",
     script: "damaged_wal_reclones.txt",
   },
   {
@@ -130,7 +130,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     file: DAMAGED_WAL,
     find: "isRestoredInPlace && !ctx.durable.nonVoter",
     replace: "false",
-    why: "A node whose data was restored from a backup persists that it is a non-voter (docs/development/rejoining.md#restored-in-place)",
+    why: "A node whose data was restored from a backup persists that it is a non-voter (design/rejoining.md#restored-in-place)",
     script: "restored_in_place.txt",
   },
   {
@@ -138,7 +138,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     file: "src/core/standby/archived_wal.ts",
     find: " || archiveTerm === term",
     replace: "",
-    why: "A follower that the WAL archive does not help is cloned (docs/development/rejoining.md#rejoining)",
+    why: "A follower that the WAL archive does not help is cloned (design/rejoining.md#rejoining)",
     script: "wal_from_the_archive.txt",
   },
   {
@@ -146,7 +146,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     file: DAMAGED_WAL,
     find: "clone?.term === following.term || hasQuorumWithoutSelf(ctx.state(), following)",
     replace: "true",
-    why: "Damaged data is replaced only if the leader has a quorum without this node (docs/development/rejoining.md#damaged-wal)",
+    why: "Damaged data is replaced only if the leader has a quorum without this node (design/rejoining.md#damaged-wal)",
     script: "damaged_wal_waits.txt",
   },
   {
@@ -154,7 +154,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     file: DAMAGED_WAL,
     find: " && durable.systemIdentifier === systemIdentifier",
     replace: "",
-    why: "Damaged data with another system identifier is never replaced (docs/development/rejoining.md#damaged-wal)",
+    why: "Damaged data with another system identifier is never replaced (design/rejoining.md#damaged-wal)",
     script: "damaged_wal_waits.txt",
   },
 ];

@@ -7,7 +7,7 @@ export const SLOW_WORK_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/advance.ts",
     find: "Math.max(sinceMs, lastAdvanceMs(state, nodes))",
     replace: "sinceMs",
-    why: "A promotion that advances is not replaced (docs/development/detection.md#slow-work)",
+    why: "A promotion that advances is not replaced (design/detection.md#slow-work)",
     script: "slow_work_hung_promotion.txt",
   },
   {
@@ -15,7 +15,7 @@ export const SLOW_WORK_MUTANTS: readonly Mutant[] = [
     file: "src/core/detector/work.ts",
     find: "return !stalled && (",
     replace: "return (Boolean(1) || !stalled) && (",
-    why: "A hung promotion is replaced (docs/development/detection.md#slow-work)",
+    why: "A hung promotion is replaced (design/detection.md#slow-work)",
     script: "slow_work_hung_promotion.txt",
   },
   {
@@ -23,7 +23,7 @@ export const SLOW_WORK_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/advance.ts",
     find: "flushing.length > 0 &&",
     replace: "flushing.length < 0 &&",
-    why: "A slow probe does not move a leader that commits (docs/development/detection.md#slow-work)",
+    why: "A slow probe does not move a leader that commits (design/detection.md#slow-work)",
     script: "slow_work_busy_primary.txt",
   },
   {
@@ -31,7 +31,7 @@ export const SLOW_WORK_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/advance.ts",
     find: "Math.max(nowMs - stallMs, ",
     replace: "Math.max(nowMs - 100 * stallMs, ",
-    why: "Only recent commits excuse a slow probe (docs/development/detection.md#slow-work)",
+    why: "Only recent commits excuse a slow probe (design/detection.md#slow-work)",
     script: "slow_work_busy_primary.txt",
   },
 ];

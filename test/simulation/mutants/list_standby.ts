@@ -10,7 +10,7 @@ export const STANDBY_MUTANTS: readonly Mutant[] = [
     file: STANDBY_MANAGER,
     find: "if (\n    unserved ||\n    isEmptyPosition(finalPosition.position) ||\n    !mayStream(ctx, finalPosition.position, following.ready.history)\n  ) {",
     replace: "if (unserved || isEmptyPosition(finalPosition.position)) {",
-    why: "A follower connects to its leader only if its position is contained in the leader's history (docs/development/commits.md#terms-and-timelines)",
+    why: "A follower connects to its leader only if its position is contained in the leader's history (design/commits.md#terms-and-timelines)",
     script: "clone_cancelled_by_a_higher_term.txt",
   },
   {
@@ -18,7 +18,7 @@ export const STANDBY_MUTANTS: readonly Mutant[] = [
     file: STANDBY_MANAGER,
     find: "local.timeline === beginsAt.timeline && local.lsn <= beginsAt.lsn",
     replace: "local.timeline === beginsAt.timeline",
-    why: "A follower connects before the promotion only if the future history contains its position (docs/development/elections.md#promotion)",
+    why: "A follower connects before the promotion only if the future history contains its position (design/elections.md#promotion)",
     script: "change_voided_by_a_recruitment.txt",
   },
   {
@@ -26,7 +26,7 @@ export const STANDBY_MUTANTS: readonly Mutant[] = [
     file: STANDBY_MANAGER,
     find: "  if (restartReason !== null) return restartFromLastRecord(ctx, restartReason);\n",
     replace: "",
-    why: "A partial record that fills its segment is removed before a node responds to a coordinator of an older version (docs/development/elections.md#partial-wal-records)",
+    why: "A partial record that fills its segment is removed before a node responds to a coordinator of an older version (design/elections.md#partial-wal-records)",
     script: "partial_record_of_an_earlier_coordinator.txt",
   },
   {
@@ -34,7 +34,7 @@ export const STANDBY_MUTANTS: readonly Mutant[] = [
     file: STANDBY_MANAGER,
     find: " || recoverFromUnavailableWal(ctx, following)",
     replace: "",
-    why: "A server that switched to a timeline without receiving a record does not follow a leader that lacks that timeline (docs/development/elections.md#partial-wal-records)",
+    why: "A server that switched to a timeline without receiving a record does not follow a leader that lacks that timeline (design/elections.md#partial-wal-records)",
     script: "empty_timeline_abandoned.txt",
   },
   {
@@ -42,7 +42,7 @@ export const STANDBY_MUTANTS: readonly Mutant[] = [
     file: STANDBY_MANAGER,
     find: "old !== null && comparePositions(ready.position, old) >= 0 && contains(following.ready.history, ready.position);",
     replace: "old !== null && contains(following.ready.history, ready.position);",
-    why: "A clone replaces the old data only at or above the old position (docs/development/invariants.md#h7)",
+    why: "A clone replaces the old data only at or above the old position (design/invariants.md#h7)",
     script: "clone_validated_before_swap.txt",
   },
   {
@@ -50,7 +50,7 @@ export const STANDBY_MUTANTS: readonly Mutant[] = [
     file: STANDBY_MANAGER,
     find: "old !== null && comparePositions(ready.position, old) >= 0 && contains(following.ready.history, ready.position);",
     replace: "old !== null && comparePositions(ready.position, old) >= 0;",
-    why: "A clone replaces the old data only if its position is contained in the leader's history (docs/development/rejoining.md#rejoining)",
+    why: "A clone replaces the old data only if its position is contained in the leader's history (design/rejoining.md#rejoining)",
     script: "clone_validated_before_swap.txt",
   },
   {
@@ -58,7 +58,7 @@ export const STANDBY_MUTANTS: readonly Mutant[] = [
     file: STANDBY_MANAGER,
     find: "ready.systemIdentifier !== following.ready.systemIdentifier",
     replace: "false",
-    why: "A clone with another system identifier never replaces the old data (docs/development/rejoining.md#rejoining)",
+    why: "A clone with another system identifier never replaces the old data (design/rejoining.md#rejoining)",
     script: "clone_validated_before_swap.txt",
   },
   {
@@ -66,7 +66,7 @@ export const STANDBY_MUTANTS: readonly Mutant[] = [
     file: STANDBY_MANAGER,
     find: "volatile.pending !== null ||\n    following === null ||\n    streamsFromOtherTerm ||\n    refused ||\n",
     replace: "volatile.pending !== null || following === null || refused || ",
-    why: "A node stops receiving from the old leader before it follows a new one (docs/development/elections.md#promotion)",
+    why: "A node stops receiving from the old leader before it follows a new one (design/elections.md#promotion)",
     script: "streaming_from_old_leader_stops.txt",
   },
   {
@@ -74,7 +74,7 @@ export const STANDBY_MUTANTS: readonly Mutant[] = [
     file: STANDBY_MANAGER,
     find: "volatile.pending !== null ||\n    following === null ||\n    streamsFromOtherTerm ||\n    refused ||\n",
     replace: "refused || ",
-    why: "A node that has promised a higher term stops receiving WAL (docs/development/elections.md#recruitment)",
+    why: "A node that has promised a higher term stops receiving WAL (design/elections.md#recruitment)",
     script: "response_to_older_attempt.txt",
   },
   {
@@ -82,7 +82,7 @@ export const STANDBY_MUTANTS: readonly Mutant[] = [
     file: STANDBY_MANAGER,
     find: "if (postgres.receiver === null || !postgres.streaming) return;",
     replace: "if (postgres.receiver === null) return;",
-    why: "A follower accepts clients only once it is streaming (docs/development/invariants.md#i10)",
+    why: "A follower accepts clients only once it is streaming (design/invariants.md#i10)",
     script: "all_restarted_at_once.txt",
   },
   {
@@ -90,7 +90,7 @@ export const STANDBY_MUTANTS: readonly Mutant[] = [
     file: STANDBY_MANAGER,
     find: " && rightsOf(standingOf(ctx)).mayFollow",
     replace: "",
-    why: "A node that has lost its data does not clone automatically, because it would regain its vote (docs/development/rejoining.md#restored-and-foreign-data)",
+    why: "A node that has lost its data does not clone automatically, because it would regain its vote (design/rejoining.md#restored-and-foreign-data)",
     script: "data_lost_while_following.txt",
   },
   {
@@ -98,7 +98,7 @@ export const STANDBY_MUTANTS: readonly Mutant[] = [
     file: REPORTS,
     find: "const position = counts || hasRuleset ? report.position : POSITION_EMPTY;",
     replace: "const position = report.position;",
-    why: "WAL without a ruleset counts as empty (docs/development/bootstrap.md#bootstrap)",
+    why: "WAL without a ruleset counts as empty (design/bootstrap.md#bootstrap)",
     script: "bootstrap_node_dies_before_first_record.txt",
   },
   {
@@ -106,7 +106,7 @@ export const STANDBY_MUTANTS: readonly Mutant[] = [
     file: REPORTS,
     find: "  if (hadData && systemIdentifier !== null && systemIdentifier !== report.systemIdentifier) {",
     replace: "  if (false) {",
-    why: "A data directory with another system identifier is not modified, and `status` reports the reason (docs/development/rejoining.md#restored-and-foreign-data)",
+    why: "A data directory with another system identifier is not modified, and `status` reports the reason (design/rejoining.md#restored-and-foreign-data)",
     script: "restored_directory_is_quarantined.txt",
   },
   {
@@ -114,7 +114,7 @@ export const STANDBY_MUTANTS: readonly Mutant[] = [
     file: REPORTS,
     find: "  ctx.persist({\n    hadData: true,\n    bootstrapping: TERM_NONE,\n    joining: TERM_NONE,\n    ...(ready",
     replace: "  ctx.persist({\n    bootstrapping: TERM_NONE,\n    joining: TERM_NONE,\n    ...(ready",
-    why: "After its first clone a node persists that it has data, so that it is a non-voter if the data is lost (docs/development/rejoining.md#restored-and-foreign-data)",
+    why: "After its first clone a node persists that it has data, so that it is a non-voter if the data is lost (design/rejoining.md#restored-and-foreign-data)",
     script: "bootstrap.txt",
   },
   {
@@ -122,7 +122,7 @@ export const STANDBY_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/leader.ts",
     find: "ctx.persist({ hadData: true, bootstrapping: TERM_NONE, systemIdentifier: leading.systemIdentifier });",
     replace: "ctx.persist({ bootstrapping: TERM_NONE, systemIdentifier: leading.systemIdentifier });",
-    why: "The bootstrap node persists that it has data once it has written its first record (docs/development/bootstrap.md#bootstrap)",
+    why: "The bootstrap node persists that it has data once it has written its first record (design/bootstrap.md#bootstrap)",
     script: "all_restarted_at_once.txt",
   },
   {
@@ -130,7 +130,7 @@ export const STANDBY_MUTANTS: readonly Mutant[] = [
     file: REPORTS,
     find: "restartAtMs: wasLeader ?",
     replace: "clientAccess: ctx.postgres.clientAccess,\n    restartAtMs: wasLeader ?",
-    why: "PostgreSQL always starts with client access closed (docs/development/commits.md#terms-and-timelines)",
+    why: "PostgreSQL always starts with client access closed (design/commits.md#terms-and-timelines)",
     script: "coordinator_promotes_and_dies.txt",
   },
   {
@@ -138,7 +138,7 @@ export const STANDBY_MUTANTS: readonly Mutant[] = [
     file: REPORTS,
     find: "rulesets: dropped ? null : rulesets,",
     replace: "rulesets,",
-    why: "A node whose rulesets were dropped does not respond with those of an earlier position (docs/development/invariants.md#h6)",
+    why: "A node whose rulesets were dropped does not respond with those of an earlier position (design/invariants.md#h6)",
     script: "h6_rulesets_dropped_before_a_recruitment.txt",
   },
   {
@@ -146,7 +146,7 @@ export const STANDBY_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/self.ts",
     find: '.vote === "full"',
     replace: '.vote === "full" || standingOf(state) === "rulesets_unknown"',
-    why: "A node that cannot read its rulesets is a non-voter (docs/development/invariants.md#h6)",
+    why: "A node that cannot read its rulesets is a non-voter (design/invariants.md#h6)",
     script: "h6_rulesets_dropped_before_a_recruitment.txt",
   },
 ];

@@ -7,7 +7,7 @@ export const SUSPENSION_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/suspension.ts",
     find: "!maySuspend(state)",
     replace: "Boolean(1) || !maySuspend(state)",
-    why: "An expired lease suspends the primary instead of fencing it (docs/development/leases.md#suspension)",
+    why: "An expired lease suspends the primary instead of fencing it (design/leases.md#suspension)",
     script: "transient_network_outage.txt",
   },
   {
@@ -15,7 +15,7 @@ export const SUSPENSION_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/suspension.ts",
     find: "{ suspension: null, sweepAtMs:",
     replace: "{ sweepAtMs:",
-    why: "A renewed lease ends the suspension (docs/development/leases.md#suspension)",
+    why: "A renewed lease ends the suspension (design/leases.md#suspension)",
     script: "suspension_resumes.txt",
   },
   {
@@ -23,7 +23,7 @@ export const SUSPENSION_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/suspension.ts",
     find: "leading.suspension.noticedMs, suspendLimitOf(state))",
     replace: "leading.suspension.noticedMs, 100 * suspendLimitOf(state))",
-    why: "A suspended leader is fenced after the limit (docs/development/leases.md#suspension)",
+    why: "A suspended leader is fenced after the limit (design/leases.md#suspension)",
     script: "suspension_fenced.txt",
   },
   {
@@ -31,7 +31,7 @@ export const SUSPENSION_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/suspension.ts",
     find: "later !== undefined",
     replace: "Boolean(0) && later !== undefined",
-    why: "A later promise ends a suspension (docs/development/leases.md#suspension)",
+    why: "A later promise ends a suspension (design/leases.md#suspension)",
     script: "lease_unresponsive_sidecar.txt",
   },
   {
@@ -39,7 +39,7 @@ export const SUSPENSION_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/suspension.ts",
     find: "pooler !== undefined",
     replace: "Boolean(0) && pooler !== undefined",
-    why: "A pooler's report of a later term ends a suspension (docs/development/leases.md#suspension)",
+    why: "A pooler's report of a later term ends a suspension (design/leases.md#suspension)",
     script: "suspension_fenced.txt",
   },
   {
@@ -47,7 +47,7 @@ export const SUSPENSION_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/suspension.ts",
     find: "leading?.suspension != null",
     replace: "Boolean(0) && leading?.suspension != null",
-    why: "A proxy's report of a successor ends a suspension (docs/development/leases.md#suspension)",
+    why: "A proxy's report of a successor ends a suspension (design/leases.md#suspension)",
     script: "suspension_fenced.txt",
   },
   {
@@ -55,7 +55,7 @@ export const SUSPENSION_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/suspension.ts",
     find: "leading?.suspension != null",
     replace: "leading !== null",
-    why: "A report of a successor does not affect a leader that has a lease (docs/development/leases.md#suspension)",
+    why: "A report of a successor does not affect a leader that has a lease (design/leases.md#suspension)",
     script: "transient_slow_state_write.txt",
   },
   {
@@ -63,7 +63,7 @@ export const SUSPENSION_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/lease_deadlines.ts",
     find: "durable.pause.paused",
     replace: "Boolean(0) && durable.pause.paused",
-    why: "A suspension has no limit while elections are paused (docs/development/leases.md#suspension)",
+    why: "A suspension has no limit while elections are paused (design/leases.md#suspension)",
     script: "transient_paused_quorum_loss.txt",
   },
   {
@@ -71,7 +71,7 @@ export const SUSPENSION_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/leadership.ts",
     find: '=== "established" && !isSwitchingOver(state);',
     replace: '=== "established";',
-    why: "A leader that loses its lease during a switchover is fenced (docs/development/leases.md#suspension)",
+    why: "A leader that loses its lease during a switchover is fenced (design/leases.md#suspension)",
     script: "switchover_lease_lost.txt",
   },
   {
@@ -79,7 +79,7 @@ export const SUSPENSION_MUTANTS: readonly Mutant[] = [
     file: "src/core/sidecar_restart/restart_record.ts",
     find: "if (!needsLease)",
     replace: "if (Boolean(1) || !needsLease)",
-    why: "The watchdog suspends a primary whose sidecar hangs (docs/development/invariants.md#i8)",
+    why: "The watchdog suspends a primary whose sidecar hangs (design/invariants.md#i8)",
     script: "suspension_sidecar_hangs.txt",
   },
   {
@@ -87,7 +87,7 @@ export const SUSPENSION_MUTANTS: readonly Mutant[] = [
     file: "src/core/sidecar_restart/restart_record.ts",
     find: "!needsLease",
     replace: "Boolean(0) && !needsLease",
-    why: "A leader that needs no lease keeps serving while its sidecar stalls (docs/development/leases.md#suspension)",
+    why: "A leader that needs no lease keeps serving while its sidecar stalls (design/leases.md#suspension)",
     script: "transient_single_node.txt",
   },
   {
@@ -95,7 +95,7 @@ export const SUSPENSION_MUTANTS: readonly Mutant[] = [
     file: "src/core/sidecar_restart/reattach.ts",
     find: "isGuarded = recorded !== undefined",
     replace: "isGuarded = Boolean(0) && recorded !== undefined",
-    why: "A new sidecar takes over a suspended primary (docs/development/leases.md#suspension)",
+    why: "A new sidecar takes over a suspended primary (design/leases.md#suspension)",
     script: "transient_sidecar_killed.txt",
   },
   {
@@ -103,7 +103,7 @@ export const SUSPENSION_MUTANTS: readonly Mutant[] = [
     file: "src/core/sidecar_restart/reattach.ts",
     find: "recorded?.quorumLsn ?? term.quorumLsn",
     replace: "term.quorumLsn",
-    why: "A sidecar that took over a primary leaves a restart record without waiting for the standbys (docs/development/leases.md#sidecar-restarts)",
+    why: "A sidecar that took over a primary leaves a restart record without waiting for the standbys (design/leases.md#sidecar-restarts)",
     script: "suspension_taken_over_twice.txt",
   },
   {
@@ -111,7 +111,7 @@ export const SUSPENSION_MUTANTS: readonly Mutant[] = [
     file: "src/core/sidecar_restart/reattach.ts",
     find: "leaseMs > 0 ? untilMs : 0",
     replace: "leaseMs > 0 ? ctx.nowMs + leaseMs : 0",
-    why: "A new sidecar resumes a suspended primary only with new grants (docs/development/invariants.md#i8)",
+    why: "A new sidecar resumes a suspended primary only with new grants (design/invariants.md#i8)",
     script: "suspension_taken_over.txt",
   },
   {
@@ -119,7 +119,7 @@ export const SUSPENSION_MUTANTS: readonly Mutant[] = [
     file: "src/sidecar/event_loop/loop.ts",
     find: "      fencingWatchdog.update(state);",
     replace: "      if (Boolean(0)) fencingWatchdog.update(state);",
-    why: "The lease also expires during a state file write (docs/development/invariants.md#i8)",
+    why: "The lease also expires during a state file write (design/invariants.md#i8)",
     script: "suspension_slow_state_write.txt",
   },
   {
@@ -127,7 +127,7 @@ export const SUSPENSION_MUTANTS: readonly Mutant[] = [
     file: "src/sidecar/event_loop/loop.ts",
     find: "after(suspendLimitOf(state), fence)",
     replace: "after(suspendLimitOf(state), () => {})",
-    why: "The limit also applies during a state file write (docs/development/leases.md#suspension)",
+    why: "The limit also applies during a state file write (design/leases.md#suspension)",
     script: "suspension_slow_state_write.txt",
   },
   {
@@ -135,7 +135,7 @@ export const SUSPENSION_MUTANTS: readonly Mutant[] = [
     file: "src/sidecar/event_loop/loop.ts",
     find: "!maySuspend(state)",
     replace: "Boolean(1) || !maySuspend(state)",
-    why: "A slow state file write does not fence a primary that can be suspended (docs/development/leases.md#suspension)",
+    why: "A slow state file write does not fence a primary that can be suspended (design/leases.md#suspension)",
     script: "transient_slow_state_write.txt",
   },
   {
@@ -143,7 +143,7 @@ export const SUSPENSION_MUTANTS: readonly Mutant[] = [
     file: "src/core/detector/contact.ts",
     find: "reconnected?.lastMs ?? -detectMs",
     replace: "-detectMs",
-    why: "The heartbeat timeout restarts after a node was itself cut off (docs/development/detection.md#transient-faults)",
+    why: "The heartbeat timeout restarts after a node was itself cut off (design/detection.md#transient-faults)",
     script: "suspension_resumes.txt",
   },
   {
@@ -151,7 +151,7 @@ export const SUSPENSION_MUTANTS: readonly Mutant[] = [
     file: "src/core/detector/contact.ts",
     find: "isRepeated ? reconnected.firstMs : ctx.nowMs",
     replace: "Boolean(0) && isRepeated ? reconnected.firstMs : ctx.nowMs",
-    why: "A node whose contact keeps failing still suspects a dead leader (docs/development/detection.md#transient-faults)",
+    why: "A node whose contact keeps failing still suspects a dead leader (design/detection.md#transient-faults)",
     script: "transient_repeated_isolation.txt",
   },
   {
@@ -159,7 +159,7 @@ export const SUSPENSION_MUTANTS: readonly Mutant[] = [
     file: "src/core/detector/contact.ts",
     find: "accepted ? {",
     replace: "Boolean(0) && accepted ? {",
-    why: "Followers wait while only the leader's sidecar is silent (docs/development/detection.md#transient-faults)",
+    why: "Followers wait while only the leader's sidecar is silent (design/detection.md#transient-faults)",
     script: "transient_sidecar_killed.txt",
   },
   {
@@ -167,7 +167,7 @@ export const SUSPENSION_MUTANTS: readonly Mutant[] = [
     file: "src/core/detector/contact.ts",
     find: "+ config.timings.suspendLimitMs;",
     replace: "+ 100 * config.timings.suspendLimitMs;",
-    why: "Followers wait for a silent sidecar only up to the limit (docs/development/detection.md#transient-faults)",
+    why: "Followers wait for a silent sidecar only up to the limit (design/detection.md#transient-faults)",
     script: "suspension_sidecar_hangs.txt",
   },
   {
@@ -175,7 +175,7 @@ export const SUSPENSION_MUTANTS: readonly Mutant[] = [
     file: "src/core/detector/contact.ts",
     find: "accepted ? {",
     replace: "Boolean(1) || accepted ? {",
-    why: "A refused connection ends the wait for a silent sidecar (docs/development/detection.md#transient-faults)",
+    why: "A refused connection ends the wait for a silent sidecar (design/detection.md#transient-faults)",
     script: "transient_silent_sidecar.txt",
   },
   {
@@ -183,7 +183,7 @@ export const SUSPENSION_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/progress.ts",
     find: "return wasInterrupted ||",
     replace: "return (Boolean(0) && wasInterrupted) ||",
-    why: "Replication gets more time to recover after a missed renewal (docs/development/detection.md#transient-faults)",
+    why: "Replication gets more time to recover after a missed renewal (design/detection.md#transient-faults)",
     script: "transient_network_outage.txt",
   },
   {
@@ -191,7 +191,7 @@ export const SUSPENSION_MUTANTS: readonly Mutant[] = [
     file: "src/core/standby/reports.ts",
     find: "wasUnreachable || status.suspended === true",
     replace: "Boolean(0) && (wasUnreachable || status.suspended === true)",
-    why: "The time without a reachable leader is no reason for a clone (docs/development/detection.md#transient-faults)",
+    why: "The time without a reachable leader is no reason for a clone (design/detection.md#transient-faults)",
     script: "transient_paused_quorum_loss.txt",
   },
 ];

@@ -20,7 +20,7 @@ export const SYNC_STANDBY_MUTANTS: readonly Mutant[] = [
     file: WORLD,
     find: "put(BARRIER, () => {",
     replace: "put(parseSyncStandbyNames(text), () => {",
-    why: "No commit is released between two settings, because a mixture of both would release some too early (docs/development/promotion.md#changing-synchronous_standby_names)",
+    why: "No commit is released between two settings, because a mixture of both would release some too early (design/promotion.md#changing-synchronous_standby_names)",
     script: "settings_between_losses.txt",
   },
   {
@@ -28,7 +28,7 @@ export const SYNC_STANDBY_MUTANTS: readonly Mutant[] = [
     file: WORLD,
     find: "if (this.current === operation) loaded();\n        });",
     replace: "});\n        loaded();",
-    why: "The gate opens only when every walsender has loaded it (docs/development/promotion.md#changing-synchronous_standby_names)",
+    why: "The gate opens only when every walsender has loaded it (design/promotion.md#changing-synchronous_standby_names)",
     script: "settings_between_losses.txt",
   },
 ];

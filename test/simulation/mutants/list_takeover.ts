@@ -1,6 +1,6 @@
 import type { Mutant } from "./mutant.js";
 
-const PAGE = "docs/development/elections.md#takeover-assessment";
+const PAGE = "design/elections.md#takeover-assessment";
 
 /** Guards that keep leadership away from a node that would corrupt or lose something. */
 export const TAKEOVER_MUTANTS: readonly Mutant[] = [
@@ -25,7 +25,7 @@ export const TAKEOVER_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/decide.ts",
     find: "if (answer.needsConsent === true) continue;",
     replace: "if (answer.needsConsent === true && Boolean(0)) continue;",
-    why: "A node that sorts differently leads only with consent (docs/development/invariants.md#i24)",
+    why: "A node that sorts differently leads only with consent (design/invariants.md#i24)",
     script: "takeover_sort_order.txt",
   },
   {
@@ -33,7 +33,7 @@ export const TAKEOVER_MUTANTS: readonly Mutant[] = [
     file: "src/core/coordinator/catching_up.ts",
     find: "if (awaitsCollationCheck(ctx.state(), candidate))",
     replace: "if (awaitsCollationCheck(ctx.state(), candidate) && Boolean(0))",
-    why: "An election waits for the first collation check of its candidate (docs/development/invariants.md#i24)",
+    why: "An election waits for the first collation check of its candidate (design/invariants.md#i24)",
     script: "takeover_sort_order.txt",
   },
   {

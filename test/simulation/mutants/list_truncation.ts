@@ -3,8 +3,8 @@ import type { Mutant } from "./mutant.js";
 const TRUNCATION = "src/core/standby/truncation.ts";
 const DEFERRAL = "src/core/standby/deferred_recovery.ts";
 const RULE = "src/core/retention/rule.ts";
-const CITATION = "(docs/development/rejoining.md#wal-truncation)";
-const DEFERRAL_CITATION = "(docs/development/rejoining.md#deferred-recovery)";
+const CITATION = "(design/rejoining.md#wal-truncation)";
+const DEFERRAL_CITATION = "(design/rejoining.md#deferred-recovery)";
 
 /** One for each condition of a truncation. */
 export const TRUNCATION_MUTANTS: readonly Mutant[] = [

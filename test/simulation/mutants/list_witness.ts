@@ -15,7 +15,7 @@ export const WITNESS_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/decide.ts",
     find: "(from) => canCatchUp(answer, from) && ",
     replace: "(from) => ",
-    why: "A witness is a catch-up source only if it still has all WAL that the candidate needs (docs/development/elections.md#candidate-selection)",
+    why: "A witness is a catch-up source only if it still has all WAL that the candidate needs (design/elections.md#candidate-selection)",
     script: "witness_with_the_newest_wal.txt",
   },
   {
@@ -23,7 +23,7 @@ export const WITNESS_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/target_ruleset.ts",
     find: "      ...(witness ? { witness } : {}),\n",
     replace: "",
-    why: "The ruleset flags each witness, because only then do leaders before 0.3.0 send it rulesets through the WAL (docs/development/replication.md#rulesets-without-sql)",
+    why: "The ruleset flags each witness, because only then do leaders before 0.3.0 send it rulesets through the WAL (design/replication.md#rulesets-without-sql)",
     script: "witness_joins.txt",
   },
   {
@@ -39,7 +39,7 @@ export const WITNESS_MUTANTS: readonly Mutant[] = [
     file: "src/core/acceptor/acceptor.ts",
     find: "          ...(ctx.postgres.walFrom === null ? {} : { walFrom: ctx.postgres.walFrom }),\n",
     replace: "",
-    why: "A witness includes the start of its WAL in its response to Recruit (docs/development/elections.md#candidate-selection)",
+    why: "A witness includes the start of its WAL in its response to Recruit (design/elections.md#candidate-selection)",
     script: "witness_with_the_newest_wal.txt",
   },
   {
@@ -63,7 +63,7 @@ export const WITNESS_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/witness_retention.ts",
     find: " || status.incarnation !== incarnation) return null;",
     replace: ") return null;",
-    why: "The position that a wiped node reports is not that of the member (docs/development/invariants.md#h8)",
+    why: "The position that a wiped node reports is not that of the member (design/invariants.md#h8)",
     script: "witness_keeps_wal.txt",
   },
   {
@@ -79,7 +79,7 @@ export const WITNESS_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/catch_up.ts",
     find: "  if (hasDiverged(candidate, source)) return false;\n",
     replace: "",
-    why: "A catch-up is proposed only if the source's history contains the candidate (docs/development/elections.md#stranded-wal)",
+    why: "A catch-up is proposed only if the source's history contains the candidate (design/elections.md#stranded-wal)",
     script: "witness_and_diverged_node.txt",
   },
   {
@@ -87,7 +87,7 @@ export const WITNESS_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/force_remove.ts",
     find: "removal.stranded?.includes(id)",
     replace: 'id !== ""',
-    why: "A forced removal omits a witness's WAL only if the request accepts that (docs/development/elections.md#stranded-wal)",
+    why: "A forced removal omits a witness's WAL only if the request accepts that (design/elections.md#stranded-wal)",
     script: "witness_and_diverged_node.txt",
   },
   {
@@ -95,7 +95,7 @@ export const WITNESS_MUTANTS: readonly Mutant[] = [
     file: "src/core/retention/rule.ts",
     find: " || data.isWitnessBeforeRemoval",
     replace: "",
-    why: "A witness keeps WAL that a forced removal omitted (docs/development/elections.md#stranded-wal)",
+    why: "A witness keeps WAL that a forced removal omitted (design/elections.md#stranded-wal)",
     script: "witness_and_diverged_node.txt",
   },
   {
@@ -103,7 +103,7 @@ export const WITNESS_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/witness_retention.ts",
     find: "history === undefined || volatile.postgres.receiver === null) return null",
     replace: "history === undefined) return volatile.postgres.position.lsn",
-    why: "A witness without a leader removes no WAL (docs/development/elections.md#stranded-wal)",
+    why: "A witness without a leader removes no WAL (design/elections.md#stranded-wal)",
     script: "witness_and_diverged_node.txt",
   },
 ];

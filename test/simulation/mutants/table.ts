@@ -36,9 +36,9 @@ export function toJson(evaluations: readonly Evaluation[]) {
   };
 }
 
-/** Turns a citation such as `docs/development/invariants.md#h5` into a link for the report in test/simulation/reports. */
+/** Turns a citation such as `design/invariants.md#h5` into a link for the report in test/simulation/reports. */
 function linkCitations(text: string): string {
-  return text.replace(/(?<!\/)docs\/((?:[\w-]+\/)*[\w-]+\.md)#([\w-]+)/g, "[$2](../../../docs/$1#$2)");
+  return text.replace(/(?<!\/)((?:docs|design)\/[\w/-]+\.md)#([\w-]+)/g, "[$2](../../../$1#$2)");
 }
 
 /** Formats the report as Markdown. */

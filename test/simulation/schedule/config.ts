@@ -63,16 +63,16 @@ export interface SimConfig {
   readonly operationFails: number;
   readonly operationSlow: number;
   readonly promoteSwallowed: number;
-  /** Probability that a diverged follower is admitted and counted (docs/development/postgres.md#trap-1). */
+  /** Probability that a diverged follower is admitted and counted (design/postgres.md#trap-1). */
   readonly falseAcks: number;
   /** Probability that a standby serves other standbys. */
   readonly cascades: number;
   /**
    * Never generated. Followers stream without slots, so one name can count twice
-   * (docs/development/postgres.md#trap-17).
+   * (design/postgres.md#trap-17).
    */
   readonly slotless: boolean;
-  /** Maximum delay until a walsender loads a new synchronous_standby_names (docs/development/postgres.md#trap-15). */
+  /** Maximum delay until a walsender loads a new synchronous_standby_names (design/postgres.md#trap-15). */
   readonly namesLateUs: number;
   /** Maximum clock drift, in parts per million. */
   readonly clockDriftPpm: number;
@@ -90,7 +90,7 @@ export interface SimConfig {
   /** How long followers tolerate an unsupervised primary, in failure detection timeouts. 0 is the five minutes of production. */
   readonly unsupervisedDetects: number;
   /**
-   * With `beyond`, clocks violate the bounds that leases assume (docs/development/leases.md#leases), and I8 is not
+   * With `beyond`, clocks violate the bounds that leases assume (design/leases.md#leases), and I8 is not
    * checked.
    */
   readonly clocks: "within" | "beyond";

@@ -33,7 +33,7 @@ export function plan(world: World, schedule: readonly Action[], active: () => bo
 
 /**
  * A snapshot restore is detectable only from the in-memory state of the other nodes
- * (docs/development/rejoining.md#restored-and-foreign-data). These actions are therefore skipped until the restored node
+ * (design/rejoining.md#restored-and-foreign-data). These actions are therefore skipped until the restored node
  * has persisted that it was restored.
  */
 const ENDS_A_SIDECAR: ReadonlySet<string> = new Set([

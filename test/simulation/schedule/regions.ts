@@ -1,4 +1,4 @@
-/** Clusters that span regions (docs/development/regions.md#regions), and faults of a whole region. */
+/** Clusters that span regions (design/regions.md#regions), and faults of a whole region. */
 
 import type { Policy } from "../../../src/core/ruleset/policy.js";
 import { REGION_LABEL } from "../../../src/core/ruleset/regions.js";

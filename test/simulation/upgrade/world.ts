@@ -1,6 +1,6 @@
 /**
  * Runs the decision of a major upgrade under crashes and lost, repeated and reordered messages, and checks
- * docs/development/invariants.md#i22. Every core is stopped meanwhile, so this needs no simulated PostgreSQL.
+ * design/invariants.md#i22. Every core is stopped meanwhile, so this needs no simulated PostgreSQL.
  */
 import {
   NO_UPGRADE_VOTE,

@@ -38,7 +38,7 @@ export function hasRemovedWal(
   return !replication.slots.retainsWalFrom(down.id, from) || !witnessWal.covers(from);
 }
 
-/** Whether PostgreSQL accepts a diverged follower, as it sometimes does (docs/development/postgres.md#trap-1). */
+/** Whether PostgreSQL accepts a diverged follower, as it sometimes does (design/postgres.md#trap-1). */
 export function admitsDiverged({ machine, flushed }: Postgres, down: Postgres): boolean {
   const { world } = machine;
   if (holds(down.flushed, flushed)) return false;

@@ -1,6 +1,6 @@
 /**
  * Simulates the adoption of an existing primary and its standbys
- * (docs/development/bootstrap.md#bootstrap-from-existing-data). n1 runs the primary, which accepts writes until its
+ * (design/bootstrap.md#bootstrap-from-existing-data). n1 runs the primary, which accepts writes until its
  * sidecar takes over.
  */
 

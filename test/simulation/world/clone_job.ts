@@ -14,7 +14,7 @@ export interface Clone {
 }
 
 /**
- * A clone into a directory next to the data directory (docs/development/clones.md#clones). A fault at either end
+ * A clone into a directory next to the data directory (design/clones.md#clones). A fault at either end
  * interrupts it.
  */
 export class CloneJob {

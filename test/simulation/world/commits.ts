@@ -31,7 +31,7 @@ export class Commits {
 
   /**
    * Followers send a status update every second even without new WAL, which releases commits that an earlier update
-   * missed (docs/development/postgres.md#trap-13).
+   * missed (design/postgres.md#trap-13).
    */
   private requestStatusUpdates(): void {
     if (this.isUpdateScheduled) return;
@@ -45,7 +45,7 @@ export class Commits {
   }
 
   /**
-   * A client cancels its wait: COMMIT returns with a warning, and the row is visible (docs/development/postgres.md#trap-14).
+   * A client cancels its wait: COMMIT returns with a warning, and the row is visible (design/postgres.md#trap-14).
    * @returns the write.
    */
   cancel(): number | undefined {

@@ -13,7 +13,7 @@ export interface Connection {
   readonly pid: number;
   /**
    * The synchronous_standby_names that this walsender has loaded. Each process reloads at a different time
-   * (docs/development/postgres.md#trap-15).
+   * (design/postgres.md#trap-15).
    */
   syncStandbyNames: SyncStandbyNames;
   /** Callbacks waiting for the current reload, or null if none is in progress. */
@@ -28,6 +28,6 @@ export interface Connection {
   sent: Tip | null;
   /** The flush LSN that the follower last reported. */
   reported: number;
-  /** A diverged follower still reports its position, but receives no WAL (docs/development/postgres.md#trap-1). */
+  /** A diverged follower still reports its position, but receives no WAL (design/postgres.md#trap-1). */
   readonly diverged: boolean;
 }

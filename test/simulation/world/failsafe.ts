@@ -13,7 +13,7 @@ const LOST_ODDS = 8;
 const NEVER = Number.POSITIVE_INFINITY;
 
 /**
- * The failsafe process (docs/development/leases.md#replication-lease). It runs while its sidecar is dead or stalled, and
+ * The failsafe process (design/leases.md#replication-lease). It runs while its sidecar is dead or stalled, and
  * freezes with the machine. It may work by an outdated plan.
  */
 export class Failsafe {

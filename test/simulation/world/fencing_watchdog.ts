@@ -5,7 +5,7 @@ import type { State } from "../../../src/core/state/state.js";
 import type { Machine } from "./machine.js";
 import type { Rng } from "./prng.js";
 
-/** Time that the watchdog needs to kill PostgreSQL, in microseconds (docs/development/server.md#fencing-watchdog). */
+/** Time that the watchdog needs to kill PostgreSQL, in microseconds (design/server.md#fencing-watchdog). */
 const KILL_US = [1_000, 20_000] as const;
 /** Time that it needs to read a new deadline, or to run again after the machine was frozen. */
 const WAKE_US = 1_000;
@@ -16,7 +16,7 @@ const RECORD_LOST_ODDS = 8;
 const NEVER = Number.POSITIVE_INFINITY;
 
 /**
- * The fencing watchdog (docs/development/leases.md#fencing-watchdog). It suspends or kills PostgreSQL at a deadline that
+ * The fencing watchdog (design/leases.md#fencing-watchdog). It suspends or kills PostgreSQL at a deadline that
  * the core sets, resumes it, and leaves a restart record for the next sidecar. After a term ends, it stays armed until
  * PostgreSQL has certainly exited. It freezes with the machine, but not with the sidecar.
  */

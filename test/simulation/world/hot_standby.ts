@@ -5,7 +5,7 @@ import { lsnOf, positionOf, rulesetsOf } from "./wal.js";
 const REPORT_US = 100_000;
 
 /**
- * Models a server that runs but accepts no SQL (docs/development/elections.md#nodes-without-sql): during crash recovery,
+ * Models a server that runs but accepts no SQL (design/elections.md#nodes-without-sql): during crash recovery,
  * or until it replays the end of a transaction with many subtransactions.
  */
 export class HotStandby {

@@ -1,6 +1,6 @@
 /**
  * An operator takes nodes without a sidecar for stopped, and starts them on new hosts
- * (docs/development/rejoining.md#copied-nodes). The former host keeps its server, watchdog and failsafe process.
+ * (design/rejoining.md#copied-nodes). The former host keeps its server, watchdog and failsafe process.
  */
 import type { Action } from "../schedule/action.js";
 import { Machine } from "./machine.js";

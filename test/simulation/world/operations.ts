@@ -352,7 +352,7 @@ export class Operations extends RevocationOperations {
       postgres.primary = action.term;
       postgres.pending = { branch, count: 0 };
       postgres.visible = tip;
-      // Standby sessions would become writable here (docs/development/postgres.md#trap-22), so they were terminated
+      // Standby sessions would become writable here (design/postgres.md#trap-22), so they were terminated
       // earlier.
       postgres.insert(0, null, () => {});
       postgres.poller.changed();
@@ -404,7 +404,7 @@ export class Operations extends RevocationOperations {
         });
       };
       // No commit may be released by a mix of the old and new setting
-      // (docs/development/promotion.md#changing-synchronous_standby_names).
+      // (design/promotion.md#changing-synchronous_standby_names).
       put(BARRIER, () => {
         // The sidecar writes a small record, which every follower acknowledges.
         put(parseSyncStandbyNames(text), () => postgres.replication.requestStatusUpdates());

@@ -33,8 +33,8 @@ export function parseSyncStandbyNames(text: string): SyncStandbyNames {
 /**
  * A model of PostgreSQL, including its pitfalls:
  * - The insert, flush and replay positions differ. Unflushed WAL may or may not survive a crash.
- * - After a crash, commits that were waiting for a quorum are visible (docs/development/postgres.md#trap-14).
- * - It always starts as a standby that rejects clients (docs/development/server.md#safe-start), with exactly its
+ * - After a crash, commits that were waiting for a quorum are visible (design/postgres.md#trap-14).
+ * - It always starts as a standby that rejects clients (design/server.md#safe-start), with exactly its
  *   flushed WAL.
  */
 export class Postgres {
@@ -68,7 +68,7 @@ export class Postgres {
   pending: Tip | null = null;
   /**
    * End of the replayed WAL, which limits what standby sessions and ruleset queries return
-   * (docs/development/invariants.md#h6).
+   * (design/invariants.md#h6).
    */
   replayed: Tip | null = null;
   /** The timeline that the server writes, if it is a primary. */
@@ -79,7 +79,7 @@ export class Postgres {
   visible: Tip | null = null;
   /**
    * A standby that has not streamed since its start may contain undecided commits
-   * (docs/development/postgres.md#trap-18).
+   * (design/postgres.md#trap-18).
    */
   streamedSinceStart = false;
   /** How often all client sessions were terminated. */
@@ -92,7 +92,7 @@ export class Postgres {
   thawedUs = Number.NEGATIVE_INFINITY;
   /**
    * The term of sessions that outlived a killed postmaster and can still read
-   * (docs/development/server.md#process-management).
+   * (design/server.md#process-management).
    */
   orphansOf: bigint | null = null;
   private flushing = false;

@@ -19,7 +19,7 @@ export function relaysWithinTerm({ down, name }: Connection, upstreamName: strin
 
 /**
  * H3: once a relay has promised a term and stopped replication, it forwards no WAL of that term to a node that has not
- * promised it (docs/development/regions.md#relays). Until then it can receive such WAL from a former leader, as any
+ * promised it (design/regions.md#relays). Until then it can receive such WAL from a former leader, as any
  * follower can.
  */
 export function checkRelayedWal({ up, down, name }: Connection, { branch }: Tip, sentWithinTerm: boolean): void {

@@ -36,7 +36,7 @@ export class Replication {
   private retries = 0;
   private connectEpoch = 0;
   /**
-   * Whether the sidecar's interim receiver is used instead of a walreceiver (docs/development/elections.md#replay-lag).
+   * Whether the sidecar's interim receiver is used instead of a walreceiver (design/elections.md#replay-lag).
    */
   isInterim = false;
 
@@ -151,7 +151,7 @@ export class Replication {
 
   /**
    * Stops the walreceiver permanently. Its last bytes are still flushed and reported
-   * (docs/development/promotion.md#stopping-replication).
+   * (design/promotion.md#stopping-replication).
    */
   stopReceiving(): void {
     this.target = null;
@@ -276,7 +276,7 @@ export class Replication {
     if (self.primary !== null) markObserver(self, id, incarnation);
     this.self.poller.changed();
     this.send(connection);
-    // The first report that releases commits may come as late as the status interval (docs/development/postgres.md#trap-13).
+    // The first report that releases commits may come as late as the status interval (design/postgres.md#trap-13).
     down.wait(STATUS_INTERVAL_US, () => down.replication.sendStatusUpdate(connection));
     return connection;
   }

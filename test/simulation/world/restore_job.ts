@@ -13,7 +13,7 @@ export interface Directory {
   tip: Tip;
 }
 
-/** The directories beside a node's data, and their private promotion (docs/development/bootstrap.md#restores). */
+/** The directories beside a node's data, and their private promotion (design/bootstrap.md#restores). */
 export class RestoreJob {
   directories: Directory[] = [];
   private current: { readonly directory: Directory; isPromoted: boolean } | null = null;

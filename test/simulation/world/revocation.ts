@@ -174,7 +174,7 @@ export abstract class RevocationOperations extends OperationQueue {
     else this.whenReplayed(() => this.finish(this.revoked(servesWal)));
   }
 
-  /** Reports the flush position, but only the rulesets replayed so far (docs/development/invariants.md#h6). */
+  /** Reports the flush position, but only the rulesets replayed so far (design/invariants.md#h6). */
   private revoked(servesWal = false) {
     const { postgres } = this;
     return {

@@ -7,14 +7,14 @@ import { commonAncestor, historyOf, holds, positionOf, recordsBetween } from "./
 
 /**
  * Base duration of a rewind: comparing source and target, and the minimum copy
- * (docs/development/clones.md#pg_rewind).
+ * (design/clones.md#pg_rewind).
  */
 const BASE_US = [50_000, 1_500_000] as const;
 const RECORD_US = 4_000;
 const POLL_US = 50_000;
 
 /**
- * A model of `pg_rewind`, which compares checkpoints (docs/development/postgres.md#trap-8):
+ * A model of `pg_rewind`, which compares checkpoints (design/postgres.md#trap-8):
  * - If the source has no checkpoint on its own timeline, it reports that no rewind is required and changes nothing.
  * - The data directory is unusable during the rewind, and after a crash until a clone replaces it.
  */

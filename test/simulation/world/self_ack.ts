@@ -7,7 +7,7 @@ const ROUND_TRIP_US = 200;
 
 /**
  * The stream through which the sidecar of a single remaining member acknowledges the flushed WAL of its own primary
- * (docs/development/promotion.md#single-remaining-member). While the sidecar is down or frozen, the failsafe process does
+ * (design/promotion.md#single-remaining-member). While the sidecar is down or frozen, the failsafe process does
  * the same.
  */
 export class SelfAck {

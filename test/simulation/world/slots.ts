@@ -12,7 +12,7 @@ export function slotOf({ incarnation, relocation }: Omit<SlotOwner, "id">): stri
 
 /**
  * The physical replication slots of one server. A follower without one is refused
- * (docs/development/postgres.md#trap-17).
+ * (design/postgres.md#trap-17).
  */
 export class Slots {
   private readonly slots = new Map<string, string>();
@@ -35,7 +35,7 @@ export class Slots {
     return lsn >= (this.removedBelow.get(id) ?? 0);
   }
 
-  /** WAL that a follower still needs is removed, and its slot is lost (docs/development/replication.md#replication-slots). */
+  /** WAL that a follower still needs is removed, and its slot is lost (design/replication.md#replication-slots). */
   lose(id: string): void {
     const { self } = this;
     if (self.flushed === null || !this.slots.delete(id)) return;

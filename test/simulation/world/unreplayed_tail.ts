@@ -17,7 +17,7 @@ import {
 const PAGE_WRITTEN: TailObstacle = { code: "page_written", detail: "a page has reached the disk" };
 
 /**
- * Models the data files of a former primary (docs/development/rejoining.md#wal-truncation). While its recovery is
+ * Models the data files of a former primary (design/rejoining.md#wal-truncation). While its recovery is
  * deferred, it is represented by a server that replays nothing.
  */
 export class UnreplayedTail {

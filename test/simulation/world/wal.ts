@@ -53,7 +53,7 @@ export function lsnOf({ branch, count }: Tip): number {
 
 /**
  * The position of the last record. An empty timeline does not raise it
- * (docs/development/commits.md#terms-and-timelines).
+ * (design/commits.md#terms-and-timelines).
  */
 export function positionOf(tip: Tip | null): Position {
   let at = tip;

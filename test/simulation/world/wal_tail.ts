@@ -22,7 +22,7 @@ interface EmptyTimeline {
 }
 
 /**
- * Models what follows the last complete WAL record (docs/development/postgres.md#trap-26): a partial record or an empty
+ * Models what follows the last complete WAL record (design/postgres.md#trap-26): a partial record or an empty
  * timeline. A partial record that fills its segment prevents a walreceiver from streaming from a server without the
  * complete record. An empty timeline prevents any receiver from streaming from another timeline's leader until
  * PostgreSQL restarts.

@@ -10,7 +10,7 @@ const DISK_FULL_PPM = 20_000;
 
 /**
  * A witness retains only the recent WAL that the most lagging data node needs. It has no ruleset table, only the
- * rulesets that a leader sent through the WAL (docs/development/replication.md#rulesets-without-sql).
+ * rulesets that a leader sent through the WAL (design/replication.md#rulesets-without-sql).
  */
 export class WitnessWal {
   private from = 0;

@@ -6,7 +6,7 @@ import { join } from "node:path";
 
 const TEST_FILE = /\.test\.ts$/;
 const MARKDOWN = /\.md$/;
-const MANUAL = /^(README|docs\/(?!development\/).*)\.md$/;
+const MANUAL = /^(README|docs\/.*)\.md$/;
 /** These include the static checks, which read all documents and the other tests. */
 const READS_EVERYTHING = /^test\/(unit\/(?!core\/)|support\/|deployment\/packages\/)/;
 /** Any other test may run a command or a statement from the manual. */

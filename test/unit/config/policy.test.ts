@@ -9,7 +9,7 @@ const rulesetOf = (policy: Policy, nodes: number) => ({
 });
 
 /**
- * Computes from the definition (docs/development/elections.md#sufficient-recruitments) how many nodes can be lost with
+ * Computes from the definition (design/elections.md#sufficient-recruitments) how many nodes can be lost with
  * an election still possible.
  */
 function failoverSurvives(copies: number, nodes: number): number {

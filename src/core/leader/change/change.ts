@@ -1,5 +1,5 @@
 /**
- * Changes the ruleset by joint consensus while writes continue (docs/development/membership.md#ruleset-changes). Safety
+ * Changes the ruleset by joint consensus while writes continue (design/membership.md#ruleset-changes). Safety
  * depends on the order of the steps. For a change from A = {n1, n2, n3} to B = {n1, n4, n5}, led by n1:
  *
  * 1. Set `synchronous_standby_names` so that every commit satisfies both A and B.

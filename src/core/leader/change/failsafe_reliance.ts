@@ -1,5 +1,5 @@
 /**
- * The failsafe process has no plan while the ruleset changes (docs/development/leases.md#replication-lease). A change
+ * The failsafe process has no plan while the ruleset changes (design/leases.md#replication-lease). A change
  * therefore waits while the lease rests on its proofs, or the primary would be suspended and could not resume.
  */
 

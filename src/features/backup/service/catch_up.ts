@@ -1,6 +1,6 @@
 /**
  * On the leader, resumes archiving to a suspended repository, and copies the WAL that it lacks from the other one:
- * docs/development/backups.md#two-repositories
+ * design/backups.md#two-repositories
  */
 import { rm } from "node:fs/promises";
 import type { Problem } from "../../../core/messages/postgres_facts.js";

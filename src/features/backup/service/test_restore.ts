@@ -1,6 +1,6 @@
 /**
  * The checks of `quorate backup verify`. No statement reads the restored tables, so none of their code runs:
- * docs/development/backups.md#scheduled-backups
+ * design/backups.md#scheduled-backups
  */
 
 import { stat } from "node:fs/promises";

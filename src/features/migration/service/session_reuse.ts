@@ -1,6 +1,6 @@
 /**
  * Keeps a command's sessions in `template1` and the state database between their uses, since each login costs a TLS
- * handshake, SCRAM and a backend with empty caches. docs/development/migration.md#session-reuse
+ * handshake, SCRAM and a backend with empty caches. design/migration.md#session-reuse
  */
 
 import type { Client } from "pg";

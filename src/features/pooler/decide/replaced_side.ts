@@ -1,5 +1,5 @@
 /**
- * Recognizes the nodes on the replaced side of a forced removal: docs/development/regions.md#forks
+ * Recognizes the nodes on the replaced side of a forced removal: design/regions.md#forks
  *
  * A node's report remains evidence after its connection is lost, because a network partition can leave the agent with
  * only the replaced side.

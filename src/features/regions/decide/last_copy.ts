@@ -1,4 +1,4 @@
-/** The decisions of `quorate force-remove --keep`: docs/development/membership.md#opening-the-last-copy */
+/** The decisions of `quorate force-remove --keep`: design/membership.md#opening-the-last-copy */
 
 import { sufficesForAny } from "../../../core/quorum/sufficiency.js";
 import { effectiveRulesetsOf } from "../../../core/ruleset/effective_rulesets.js";

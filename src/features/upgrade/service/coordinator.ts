@@ -1,4 +1,4 @@
-/** The leader's part of a rehearsal or an upgrade: docs/development/upgrade.md */
+/** The leader's part of a rehearsal or an upgrade: design/upgrade.md */
 import { createReadStream } from "node:fs";
 import { CodedError, errorMessage, hasCode } from "../../../platform/errors.js";
 import { MB } from "../../../platform/format.js";

@@ -1,4 +1,4 @@
-/** Stops the primary with the first half of a restart: docs/development/requests.md#lowering-parameters */
+/** Stops the primary with the first half of a restart: design/requests.md#lowering-parameters */
 import { CodedError } from "../../../platform/errors.js";
 import { deadlineAfter, pollUntil } from "../../../platform/polling.js";
 import { isRunning } from "../../../platform/process/proc_table.js";

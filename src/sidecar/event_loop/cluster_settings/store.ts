@@ -1,5 +1,5 @@
 /**
- * The replicated store of cluster-wide settings: docs/development/requests.md#cluster-wide-settings
+ * The replicated store of cluster-wide settings: design/requests.md#cluster-wide-settings
  *
  * It only reads the core's state and has its own I/O, so it cannot delay an election or a commit. Like the loop, it uses
  * callbacks, so that the simulator runs the same code.

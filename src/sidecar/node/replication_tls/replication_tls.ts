@@ -1,4 +1,4 @@
-/** Encrypts replication in a cluster with `tls`: docs/development/replication.md#replication-tls */
+/** Encrypts replication in a cluster with `tls`: design/replication.md#replication-tls */
 import { EventEmitter } from "node:events";
 import type { ClusterConfig, NodeConfig } from "../../../config/cluster_config.js";
 import { isLoopback } from "../../../config/hosts.js";

@@ -1,6 +1,6 @@
 /**
  * Probes the data disk of a primary in place of its sidecar. It only notifies the followers, because they know whether
- * a failover is possible and would help: docs/development/detection.md#hung-disks
+ * a failover is possible and would help: design/detection.md#hung-disks
  */
 
 import { setHungDiskNotice } from "../../../postgres/monitoring/hung_disk_notice.js";

@@ -1,6 +1,6 @@
 /**
  * The failsafe process keeps PostgreSQL in service while its sidecar is dead, stalled or cut off from the others:
- * docs/development/server.md#failsafe-process. It stops nothing. Without its proofs, the fencing watchdog acts.
+ * design/server.md#failsafe-process. It stops nothing. Without its proofs, the fencing watchdog acts.
  * state.ts has its states.
  */
 

@@ -1,4 +1,4 @@
-/** Checks the condition of a plan on the running server: docs/development/leases.md#replication-lease */
+/** Checks the condition of a plan on the running server: design/leases.md#replication-lease */
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { FailsafePlan, FailsafeProof, PrimaryPlan, StandbyPlan } from "../../../core/messages/failsafe.js";

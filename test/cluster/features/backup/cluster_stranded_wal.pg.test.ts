@@ -1,4 +1,4 @@
-/** The primary is destroyed while the other data node has diverged: docs/development/elections.md#stranded-wal */
+/** The primary is destroyed while the other data node has diverged: design/elections.md#stranded-wal */
 import { readdirSync } from "node:fs";
 import { rename, rm } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";

@@ -108,7 +108,7 @@ const outcomeOf = (query: Promise<unknown>) =>
     (error: { code?: string }) => error.code,
   );
 
-/** Without `SUSPEND`, the cached failure reaches these clients: docs/development/requests.md#pausing-pooler-clients */
+/** Without `SUSPEND`, the cached failure reaches these clients: design/requests.md#pausing-pooler-clients */
 test("after a failed login, queries during the next one wait, or the agent warns", NEEDS_PGBOUNCER, async () => {
   const pooler = await startPooler();
   const first = await pooler.client();

@@ -1,4 +1,4 @@
-/** docs/development/prewarming.md */
+/** design/prewarming.md */
 import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";

@@ -17,7 +17,7 @@ import { type Testbed, VALUES } from "./testbed.js";
 const NEW_IMAGE = process.env.QUORATE_TEST_KUBERNETES_NEW_IMAGE ?? "";
 const NEEDS_IMAGES = firstSkip(
   NEEDS_KUBERNETES,
-  skipUnless(NEW_IMAGE !== "", "QUORATE_TEST_KUBERNETES_NEW_IMAGE is not set, see docs/development/testing.md"),
+  skipUnless(NEW_IMAGE !== "", "QUORATE_TEST_KUBERNETES_NEW_IMAGE is not set, see design/testing.md"),
 );
 const [OLD, NEW] = [15, 18];
 const PODS = ["pg-0", "pg-1", "pg-2"];

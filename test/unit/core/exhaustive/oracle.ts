@@ -3,7 +3,7 @@ import { satisfiesPolicy } from "../policy_oracle.js";
 import { bitsOf } from "./memberships.js";
 
 /**
- * A literal implementation of the definitions in docs/development/elections.md#sufficient-recruitments, with cached
+ * A literal implementation of the definitions in design/elections.md#sufficient-recruitments, with cached
  * results. Sets of nodes are bitmasks. The oracle shares only the ruleset type with the core.
  */
 export class Oracle {

@@ -135,7 +135,7 @@ function possiblePromotions(
 
 /**
  * B may be voided if its writer n0 is a recruited member whose own WAL has B without a marker
- * (docs/development/membership.md#voiding-a-change).
+ * (design/membership.md#voiding-a-change).
  */
 function voided(
   nodePoints: readonly (Point | null)[],

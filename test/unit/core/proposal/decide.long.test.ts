@@ -74,7 +74,7 @@ const answersOver = timelineTree.chain((points) =>
 
 /**
  * The nodes that a set of responses allows to be promoted at its highest position, directly or after a catch-up. A
- * literal implementation of docs/development/elections.md#sufficient-recruitments.
+ * literal implementation of design/elections.md#sufficient-recruitments.
  */
 function candidatesOf(set: readonly NodeReply[], voidChange: boolean): string[] {
   const newest = [...set].sort((a, b) => comparePositions(b.position, a.position))[0];
@@ -109,7 +109,7 @@ function candidatesOf(set: readonly NodeReply[], voidChange: boolean): string[] 
 
 /**
  * Whether each writer of an undecided ruleset has responded and has no marker in its own WAL
- * (docs/development/membership.md#voiding-a-change).
+ * (design/membership.md#voiding-a-change).
  */
 function provenVoid(log: readonly RulesetRecord[], set: readonly NodeReply[]): boolean {
   const text = (r: Ruleset | null) => JSON.stringify(r);

@@ -3,7 +3,7 @@ import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 
 const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
-const PAGE = readFileSync(`${ROOT}docs/development/code-layout.md`, "utf8");
+const PAGE = readFileSync(`${ROOT}design/code-layout.md`, "utf8");
 
 /** Names that follow a path, separated only by a comma or "and", must be defined in that file. */
 const SEPARATOR = /^(,? |, and | and )$/;

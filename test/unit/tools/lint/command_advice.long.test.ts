@@ -26,7 +26,7 @@ test("every command and option that a message names exists", () => {
   expect(advice.filter(({ unknown }) => unknown.length > 0)).toEqual([]);
 });
 
-// For a new hint, add a test: docs/development/code-layout.md#where-to-make-a-change
+// For a new hint, add a test: design/code-layout.md#where-to-make-a-change
 test("no further hint lacks a test that follows it", async () => {
   await expect(listUnfollowed(advice, sourcesBelow("test"))).toMatchFileSnapshot("unfollowed_hints.txt");
 });

@@ -48,7 +48,7 @@ export function allowsReplication(lines: readonly string[]): boolean {
 
 /**
  * Parameters left over from a restore that would pause, delay or promote a standby:
- * docs/development/server.md#managed-parameters
+ * design/server.md#managed-parameters
  */
 const RESTORE_PARAMETER =
   /^(recovery_target(_lsn|_name|_time|_timeline|_xid)?|recovery_min_apply_delay|promote_trigger_file)$/;

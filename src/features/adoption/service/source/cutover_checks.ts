@@ -1,4 +1,4 @@
-/** The two conditions of a cutover: docs/development/bootstrap.md#adoption-from-other-hosts */
+/** The two conditions of a cutover: design/bootstrap.md#adoption-from-other-hosts */
 
 import type { AdoptionBlocker } from "../../../../core/messages/unmanaged.js";
 import { formatLsn, type Lsn, parseLsn } from "../../../../core/wal/lsn.js";

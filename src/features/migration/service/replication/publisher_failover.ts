@@ -2,7 +2,7 @@
  * After a failover of the publishing cluster, the subscriber may be ahead of the new primary. It then keeps rows that
  * the publisher has lost, and PostgreSQL skips the new primary's changes up to the subscriber's LSN, without any error.
  * Afterwards neither cluster shows whether that happened, so every failover counts unless Quorate performed it.
- * docs/development/replication.md#subscriptions
+ * design/replication.md#subscriptions
  */
 import type { Client } from "pg";
 import { destroyClient } from "../../../../postgres/session/destroy_client.js";

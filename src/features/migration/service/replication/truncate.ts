@@ -1,7 +1,7 @@
 /**
  * Lets a replicated TRUNCATE pass foreign keys. The subscriber refuses to truncate a table unless every table that
  * references it is part of the same message, and a partitioned, unlogged or extension table never is.
- * docs/development/migration.md#truncate-during-a-migration
+ * design/migration.md#truncate-during-a-migration
  *
  * A trigger on such a table writes a negative marker, which arrives just before the TRUNCATE. On that marker the apply
  * worker clears `relhastriggers` of the referenced tables, by which PostgreSQL skips the check, and sets it again

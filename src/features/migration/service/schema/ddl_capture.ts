@@ -2,7 +2,7 @@
  * The source captures the shapes of its tables and enums: what the target needs to apply a row. PostgreSQL finds the
  * table and the columns of a row by their names, so a new shape has to arrive in order with the rows. An event trigger
  * writes it into a published table, in the transaction that makes it.
- * docs/development/migration.md#ddl-during-a-migration
+ * design/migration.md#ddl-during-a-migration
  */
 
 import type { Client } from "pg";

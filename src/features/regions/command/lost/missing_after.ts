@@ -1,4 +1,4 @@
-/** Determines the time after which a forced removal may lose commits: docs/development/regions.md#lost-commits */
+/** Determines the time after which a forced removal may lose commits: design/regions.md#lost-commits */
 
 import type { Cluster } from "../../../../admin_client/context.js";
 import { CommandFailed } from "../../../../admin_client/errors.js";

@@ -1,4 +1,4 @@
-/** Makes force-removed nodes members again: docs/development/regions.md#returning-nodes */
+/** Makes force-removed nodes members again: design/regions.md#returning-nodes */
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Cluster, stderrLines } from "../../../../admin_client/context.js";
 import { CommandFailed, EXIT } from "../../../../admin_client/errors.js";

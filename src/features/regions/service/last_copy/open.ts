@@ -1,6 +1,6 @@
 /**
  * Promotes the node's data directory on a private server, and makes the node the only member in it. The next sidecar
- * then elects itself as any single member does: docs/development/membership.md#opening-the-last-copy
+ * then elects itself as any single member does: design/membership.md#opening-the-last-copy
  */
 
 import { mkdtemp, readdir, rm } from "node:fs/promises";

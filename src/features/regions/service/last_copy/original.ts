@@ -1,4 +1,4 @@
-/** Finds evidence that the node is a copy of a cluster that still runs: docs/development/membership.md#opening-the-last-copy */
+/** Finds evidence that the node is a copy of a cluster that still runs: design/membership.md#opening-the-last-copy */
 import { setTimeout as delay } from "node:timers/promises";
 import type { ClusterConfig, NodeConfig } from "../../../../config/cluster_config.js";
 import { snapshotHint } from "../../../../core/hints.js";

@@ -1,4 +1,4 @@
-/** The directories in which a node keeps its discarded commits: docs/development/regions.md#lost-commits */
+/** The directories in which a node keeps its discarded commits: design/regions.md#lost-commits */
 
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";

@@ -1,4 +1,4 @@
-/** The sidecar's side of `quorate readmit`: docs/development/regions.md#returning-nodes */
+/** The sidecar's side of `quorate readmit`: design/regions.md#returning-nodes */
 
 import { access, constants } from "node:fs/promises";
 import { dirname, join } from "node:path";

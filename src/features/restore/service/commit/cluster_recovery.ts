@@ -1,6 +1,6 @@
 /**
  * What a restore needs in addition if all nodes are empty, or if it reads `restore_from`:
- * docs/development/backups.md#recovery-from-an-empty-cluster
+ * design/backups.md#recovery-from-an-empty-cluster
  */
 
 import { documentOf } from "../../../../config/cluster_settings.js";

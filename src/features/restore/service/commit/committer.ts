@@ -1,6 +1,6 @@
 /**
  * Executes the core's actions for `quorate restore --commit` and `--undo`, and offers the same directories to the
- * clones of the other nodes: docs/development/backups.md#committing-a-restore
+ * clones of the other nodes: design/backups.md#committing-a-restore
  */
 
 import type { NodeConfig } from "../../../../config/cluster_config.js";

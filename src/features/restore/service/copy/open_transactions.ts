@@ -1,6 +1,6 @@
 /**
  * Tracks the effects that replay applies before their transaction commits: ACCESS EXCLUSIVE locks, and the removal of a
- * database or tablespace. docs/development/backups.md#restored-copies
+ * database or tablespace. design/backups.md#restored-copies
  */
 import type { Lsn } from "../../../../core/wal/lsn.js";
 import {

@@ -1,4 +1,4 @@
-/** Executes a restore plan on this node: docs/development/backups.md#restored-copies */
+/** Executes a restore plan on this node: design/backups.md#restored-copies */
 
 import { randomBytes } from "node:crypto";
 import { readdir } from "node:fs/promises";

@@ -34,7 +34,7 @@ export interface Build {
 /** The pages of a live copy can be ahead of its checkpoint by this much WAL. */
 const LIVE_MARGIN_BYTES = 1n << 40n;
 
-/** docs/development/upgrade.md#column-versions */
+/** design/upgrade.md#column-versions */
 const REMOVE_COLUMN_VERSIONS = `
   update pg_attribute set attoptions = (select array_agg(o) from unnest(attoptions) o where o !~ '^pg_attver=')
    where attoptions::text ~ 'pg_attver='`;

@@ -1,4 +1,4 @@
-/** Copies a data directory without its tables and indexes: docs/development/upgrade.md#the-catalog-copy */
+/** Copies a data directory without its tables and indexes: design/upgrade.md#the-catalog-copy */
 import { copyFile, mkdir, stat, symlink, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { checkDiskSpace, KEEP_FREE_BYTES } from "../../../../platform/disk_space.js";

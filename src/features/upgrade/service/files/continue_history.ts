@@ -1,4 +1,4 @@
-/** Makes the result of pg_upgrade a later timeline of the same system: docs/development/upgrade.md#system-identifier */
+/** Makes the result of pg_upgrade a later timeline of the same system: design/upgrade.md#system-identifier */
 import { createReadStream } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";

@@ -1,6 +1,6 @@
 /**
  * Checks the files of the installation that catalogs and stored settings name, and that pg_upgrade does not check on every
- * node. The list is in docs/development/upgrade.md#files-of-the-installation
+ * node. The list is in design/upgrade.md#files-of-the-installation
  */
 import { escapeLiteral } from "pg";
 import { identifier, psqlCommand, sql } from "../../../../core/sql_hint.js";

@@ -17,7 +17,7 @@ export async function run(
   return stdout;
 }
 
-/** An ordinary pg_upgrade fails on them: docs/development/upgrade.md#column-versions */
+/** An ordinary pg_upgrade fails on them: design/upgrade.md#column-versions */
 export async function removeColumnVersions(binaries: Binaries, dataDir: string, database: string): Promise<void> {
   const input =
     "update pg_attribute set attoptions = (select array_agg(o) from unnest(attoptions) o where o !~ '^pg_attver=') " +
