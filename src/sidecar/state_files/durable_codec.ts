@@ -1,3 +1,4 @@
+import * as z from "zod";
 import { decodeBigintJson, encodeBigintJson } from "../../core/bigint_json.js";
 import { DIVERGENCE_KINDS } from "../../core/messages/forks.js";
 import { NEVER_PAUSED, type Relocation } from "../../core/messages/nodes.js";
@@ -89,98 +90,55 @@ const DEFAULTS_FOR_FORMAT_2 = Object.freeze({ promises: [], nonVoter: false });
 /** Formats 1 and 2 did not store whether elections are paused. */
 const DEFAULTS_FOR_FORMAT_3 = Object.freeze({ pause: NEVER_PAUSED });
 
+const term = z.bigint();
+const names = z.array(z.string());
+const position = z.object({ timeline: z.bigint(), lsn: z.bigint() });
+const relocation = z.object({ number: z.int(), place: z.string(), term, sidecarStart: z.string() });
+
+const FILE_STATE = z.object({
+  cluster: z.string(),
+  node: z.string(),
+  incarnation: z.string(),
+  systemIdentifier: z.string().nullable(),
+  promise: z.object({ term, attempt: z.object({ node: z.string(), nonce: z.string() }).nullable() }),
+  promises: z.array(
+    z.object({
+      term,
+      boot: z.string(),
+      rewindsFrom: position.optional(),
+      conditionalVote: z.object({ nonVoter: z.boolean() }).optional(),
+    }),
+  ),
+  nonVoter: z.boolean(),
+  promotionStarted: term,
+  founding: term,
+  joining: term,
+  held: z.boolean(),
+  leaseMs: z.number().optional(),
+  sawCluster: z.boolean().optional(),
+  adopting: z.object({ systemIdentifier: z.string() }).nullish(),
+  place: z.string().optional(),
+  moved: relocation.optional(),
+  moves: z.array(relocation.extend({ node: z.string(), incarnation: z.string() })).optional(),
+  givenUp: z.boolean().optional(),
+  copied: z.boolean().optional(),
+  restoreTerm: term.optional(),
+  discardedTerm: term.optional(),
+  stoppedTerm: term.optional(),
+  settledRestore: term.optional(),
+  lostWal: position.optional(),
+  discardedCommits: position.optional(),
+  truncatedAt: position.optional(),
+  removedNodes: names.optional(),
+  divergence: z.object({ term, kind: z.enum(DIVERGENCE_KINDS), branchPoint: position.nullable() }).optional(),
+  removal: z.object({ term, nodes: names }).optional(),
+  sortOrder: z.object({ differs: z.boolean(), leader: z.object({ matching: names, mismatched: names }) }).optional(),
+  pause: z.object({ paused: z.boolean(), number: z.int(), by: z.string() }),
+});
+
+/** The caller uses `value` and not zod's copy, which would lack the keys that a newer version has stored. */
 function isFileState(value: unknown): value is FileState {
-  if (!isRecord(value) || !isRecord(value.promise) || !Array.isArray(value.promises)) return false;
-  const { attempt, term } = value.promise;
-  const isAttemptValid =
-    attempt === null || (isRecord(attempt) && typeof attempt.node === "string" && typeof attempt.nonce === "string");
-  return (
-    typeof value.cluster === "string" &&
-    typeof value.node === "string" &&
-    typeof value.incarnation === "string" &&
-    (value.systemIdentifier === null || typeof value.systemIdentifier === "string") &&
-    typeof term === "bigint" &&
-    isAttemptValid &&
-    value.promises.every(
-      (promise) =>
-        isRecord(promise) &&
-        typeof promise.term === "bigint" &&
-        typeof promise.boot === "string" &&
-        (promise.rewindsFrom === undefined || isPosition(promise.rewindsFrom)) &&
-        (promise.conditionalVote === undefined ||
-          (isRecord(promise.conditionalVote) && typeof promise.conditionalVote.nonVoter === "boolean")),
-    ) &&
-    typeof value.nonVoter === "boolean" &&
-    typeof value.promotionStarted === "bigint" &&
-    typeof value.founding === "bigint" &&
-    typeof value.joining === "bigint" &&
-    typeof value.held === "boolean" &&
-    (value.leaseMs === undefined || typeof value.leaseMs === "number") &&
-    (value.sawCluster === undefined || typeof value.sawCluster === "boolean") &&
-    (value.adopting == null || (isRecord(value.adopting) && typeof value.adopting.systemIdentifier === "string")) &&
-    (value.place === undefined || typeof value.place === "string") &&
-    (value.moved === undefined || isRelocation(value.moved)) &&
-    (value.moves === undefined || (Array.isArray(value.moves) && value.moves.every(isPeerRelocation))) &&
-    [value.givenUp, value.copied].every((flag) => flag === undefined || typeof flag === "boolean") &&
-    [value.restoreTerm, value.discardedTerm, value.stoppedTerm].every(
-      (term) => term === undefined || typeof term === "bigint",
-    ) &&
-    [value.lostWal, value.discardedCommits, value.truncatedAt].every(
-      (position) => position === undefined || isPosition(position),
-    ) &&
-    (value.settledRestore === undefined || typeof value.settledRestore === "bigint") &&
-    (value.removedNodes === undefined || isStringList(value.removedNodes)) &&
-    (value.divergence === undefined || isDivergence(value.divergence)) &&
-    (value.removal === undefined || isRemoval(value.removal)) &&
-    (value.sortOrder === undefined || isSortOrder(value.sortOrder)) &&
-    isPause(value.pause)
-  );
-}
-
-function isSortOrder(value: unknown): boolean {
-  if (!isRecord(value) || !isRecord(value.leader)) return false;
-  return typeof value.differs === "boolean" && [value.leader.matching, value.leader.mismatched].every(isStringList);
-}
-
-function isRemoval(value: unknown): boolean {
-  return isRecord(value) && typeof value.term === "bigint" && isStringList(value.nodes);
-}
-
-function isStringList(value: unknown): boolean {
-  return Array.isArray(value) && value.every((id) => typeof id === "string");
-}
-
-function isRelocation(value: unknown): value is Record<string, unknown> {
-  return (
-    isRecord(value) &&
-    Number.isSafeInteger(value.number) &&
-    typeof value.place === "string" &&
-    typeof value.term === "bigint" &&
-    typeof value.sidecarStart === "string"
-  );
-}
-
-function isPeerRelocation(value: unknown): boolean {
-  return isRelocation(value) && typeof value.node === "string" && typeof value.incarnation === "string";
-}
-
-function isDivergence(value: unknown): boolean {
-  if (!isRecord(value) || typeof value.term !== "bigint") return false;
-  const { kind, branchPoint: at } = value;
-  return DIVERGENCE_KINDS.some((known) => known === kind) && (at === null || isPosition(at));
-}
-
-function isPosition(value: unknown): boolean {
-  return isRecord(value) && typeof value.timeline === "bigint" && typeof value.lsn === "bigint";
-}
-
-function isPause(value: unknown): boolean {
-  return (
-    isRecord(value) &&
-    typeof value.paused === "boolean" &&
-    Number.isSafeInteger(value.number) &&
-    typeof value.by === "string"
-  );
+  return FILE_STATE.safeParse(value, { jitless: true }).success;
 }
 
 function isRecord(value: unknown): value is Record<string, unknown> {
