@@ -1,9 +1,10 @@
 /** Reports the progress of a CDC stream, as a terminal line and as Prometheus metrics. */
 import { createServer, type Server } from "node:http";
+import { Counter, Gauge, Registry } from "prom-client";
 import { CommandFailed, EXIT } from "../../admin_client/errors.js";
 import type { CliContext } from "../../cli/context.js";
 import { Periodic } from "../../platform/periodic.js";
-import type { Feed, Progress } from "./api.js";
+import type { Feed } from "./api.js";
 
 const REDRAW_INTERVAL_MS = 1_000;
 /** Returns the cursor to the start of the line and clears it. */
@@ -23,32 +24,23 @@ export class FeedReport {
   /** Returns the Prometheus text format. Metrics with an unknown value are omitted. */
   async metrics(): Promise<string> {
     const progress = await this.#feed.progress();
-    const ifAvailable = (read: (of: Progress) => number | bigint | null) => (progress === null ? null : read(progress));
-    const metrics: readonly (readonly [string, string, string, number | bigint | null])[] = [
-      ["streaming", "gauge", "1 if changes are streaming from a leader, otherwise 0", progress === null ? 0 : 1],
-      ["lag_bytes", "gauge", "Bytes of WAL since the last acknowledged transaction", ifAvailable((of) => of.lagBytes)],
-      [
-        "lag_seconds",
-        "gauge",
-        "Age of the oldest unacknowledged transaction, in seconds",
-        ifAvailable((of) => of.lagSeconds),
-      ],
-      [
-        "spared_bytes",
-        "gauge",
-        "Bytes of WAL that can still be written before PostgreSQL invalidates this consumer's slot",
-        ifAvailable((of) => of.sparedBytes),
-      ],
-      ["transactions_total", "counter", "Number of transactions written to the output", this.transactions],
-      ["changes_total", "counter", "Number of changes written to the output", this.changes],
-    ];
-    return metrics
-      .filter(([, , , value]) => value !== null)
-      .map(([name, type, help, value]) => {
-        const full = `quorate_feed_${name}`;
-        return `# HELP ${full} ${help}\n# TYPE ${full} ${type}\n${full}{slot="${this.#slot}"} ${value}\n`;
-      })
-      .join("");
+    const registry = new Registry();
+    registry.setDefaultLabels({ slot: this.#slot });
+    const add = (Metric: typeof Gauge | typeof Counter, name: string, help: string, value?: number | bigint | null) => {
+      if (value != null) new Metric({ name: `quorate_feed_${name}`, help, registers: [registry] }).inc(Number(value));
+    };
+    add(Gauge, "streaming", "1 if changes are streaming from a leader, otherwise 0", progress === null ? 0 : 1);
+    add(Gauge, "lag_bytes", "Bytes of WAL since the last acknowledged transaction", progress?.lagBytes);
+    add(Gauge, "lag_seconds", "Age of the oldest unacknowledged transaction, in seconds", progress?.lagSeconds);
+    add(
+      Gauge,
+      "spared_bytes",
+      "Bytes of WAL that can still be written before PostgreSQL invalidates this consumer's slot",
+      progress?.sparedBytes,
+    );
+    add(Counter, "transactions_total", "Number of transactions written to the output", this.transactions);
+    add(Counter, "changes_total", "Number of changes written to the output", this.changes);
+    return registry.metrics();
   }
 
   /** Redraws a progress line periodically. Returns a function that stops it and leaves the last line visible. */
