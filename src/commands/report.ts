@@ -64,7 +64,7 @@ export function registerReport(program: Command, context: CliContext): void {
       const gathered = await collectBundle(context, { config, node, logSource: { files, unit }, missing });
       const name = bundleName(gathered.cluster, gathered.atMs);
       const contents = bundleFiles(gathered);
-      const bytes = await promisify(gzip)(buildTar(name, contents, gathered.atMs));
+      const bytes = await promisify(gzip)(await buildTar(name, contents, gathered.atMs));
       const file = options.output ?? `${name}.tar.gz`;
       await writeArchive(file, bytes);
       const json: ReportJson = {

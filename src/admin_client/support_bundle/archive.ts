@@ -1,51 +1,23 @@
-/**
- * Builds a tar archive in memory and writes it:
- * https://pubs.opengroup.org/onlinepubs/9799919799/utilities/pax.html ("ustar").
- */
+/** Builds a tar archive in memory and writes it. */
 
 import { constants } from "node:fs";
 import { open } from "node:fs/promises";
+import { packTar } from "modern-tar";
 import { CommandFailed, EXIT } from "../errors.js";
 
 export interface ArchiveFile {
-  /** ASCII, at most 100 characters. */
   readonly path: string;
   readonly text: string;
 }
 
-const BLOCK = 512;
-const PATH_MAX = 100;
-const PREFIX_MAX = 155;
-
-/** @param directory the top-level directory that contains all files: ASCII, at most 155 characters. */
-export function buildTar(directory: string, files: readonly ArchiveFile[], atMs: number): Buffer {
-  const parts = files.flatMap(({ path, text }) => {
-    const body = Buffer.from(text);
-    return [tarHeader(directory, path, body.length, atMs), body, Buffer.alloc(-body.length & (BLOCK - 1))];
-  });
-  // Two zero blocks mark the end of the archive.
-  return Buffer.concat([...parts, Buffer.alloc(2 * BLOCK)]);
-}
-
-function tarHeader(directory: string, path: string, bytes: number, atMs: number): Buffer {
-  if (path.length > PATH_MAX || directory.length > PREFIX_MAX)
-    throw new Error(`path ${directory}/${path} is too long for a tar archive`);
-  const header = Buffer.alloc(BLOCK);
-  const octal = (value: number, digits: number) => `${Math.floor(value).toString(8).padStart(digits, "0")}\0`;
-  header.write(path, 0);
-  header.write(octal(0o644, 7), 100);
-  header.write(octal(0, 7), 108);
-  header.write(octal(0, 7), 116);
-  header.write(octal(bytes, 11), 124);
-  header.write(octal(atMs / 1000, 11), 136);
-  // The checksum is computed with its own field set to spaces.
-  header.write("        ", 148);
-  header.write("0", 156);
-  header.write("ustar\x0000", 257);
-  header.write(directory, 345);
-  const checksum = header.reduce((all, byte) => all + byte, 0);
-  header.write(`${checksum.toString(8).padStart(6, "0")}\0 `, 148);
-  return header;
+/** @param directory the top-level directory that contains all files. */
+export function buildTar(directory: string, files: readonly ArchiveFile[], atMs: number): Promise<Uint8Array> {
+  return packTar(
+    files.map(({ path, text }) => ({
+      header: { name: `${directory}/${path}`, size: Buffer.byteLength(text), mode: 0o644, mtime: new Date(atMs) },
+      body: text,
+    })),
+  );
 }
 
 /** The name of the archive and of its top-level directory. */

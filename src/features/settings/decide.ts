@@ -68,24 +68,3 @@ export function mergeDocuments(
   const changedByThem = new Set(changedNames(base, theirs));
   return { document, conflicts: changedNames(theirs, document).filter((name) => changedByThem.has(name)) };
 }
-
-/** Prefixes each line with `-`, `+` or a space, using the longest common subsequence. */
-export function diffLines(from: readonly string[], to: readonly string[]): string[] {
-  const width = to.length + 1;
-  const lengths = new Uint16Array((from.length + 1) * width);
-  const common = (i: number, j: number) => lengths[i * width + j] ?? 0;
-  for (let i = from.length - 1; i >= 0; i--)
-    for (let j = to.length - 1; j >= 0; j--)
-      lengths[i * width + j] =
-        from[i] === to[j] ? common(i + 1, j + 1) + 1 : Math.max(common(i + 1, j), common(i, j + 1));
-  const lines: string[] = [];
-  for (let i = 0, j = 0; i < from.length || j < to.length;) {
-    if (from[i] === to[j]) {
-      lines.push(`  ${from[i++]}`);
-      j++;
-    } else if (j === to.length || (i < from.length && common(i + 1, j) >= common(i, j + 1)))
-      lines.push(`- ${from[i++]}`);
-    else lines.push(`+ ${to[j++]}`);
-  }
-  return lines;
-}

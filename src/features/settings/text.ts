@@ -1,5 +1,6 @@
 /** The text output of the commands for cluster-wide settings. */
 
+import { diffArrays } from "diff";
 import { formatRefusal } from "../../admin_client/refusal.js";
 import type {
   SettingsChangeJson,
@@ -8,10 +9,17 @@ import type {
   SettingsShowJson,
 } from "../../json_output/settings.js";
 import type { Base } from "./command/change.js";
-import { diffLines, LINE_KEYS } from "./decide.js";
+import { LINE_KEYS } from "./decide.js";
 import { formatDocument, formatValue } from "./text/document.js";
 
 type Validation = SettingsChangeJson["validations"][number];
+
+/** Prefixes each line with `-`, `+` or a space. */
+export function diffLines(from: readonly string[], to: readonly string[]): string[] {
+  return diffArrays([...from], [...to]).flatMap(({ added, removed, value }) =>
+    value.map((line) => `${added ? "+" : removed ? "-" : " "} ${line}`),
+  );
+}
 
 /** @param withContext also shows the unchanged lines of hba and ident, whose order matters. */
 function changeLines(changes: SettingsChangesJson, withContext: boolean): string[] {

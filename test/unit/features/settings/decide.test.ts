@@ -1,6 +1,7 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { diffLines, mergeDocuments } from "../../../../src/features/settings/decide.js";
+import { mergeDocuments } from "../../../../src/features/settings/decide.js";
+import { diffLines } from "../../../../src/features/settings/text.js";
 
 test("a diff of lines contains both lists in their order", async () => {
   const lines = fc.array(fc.constantFrom("a", "b", "c", ""), { maxLength: 8 });
