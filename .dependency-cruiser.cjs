@@ -39,7 +39,7 @@ const MAY_IMPORT = {
   "platform/telemetry": ["core"],
   json_output: ["core"],
   grpc: ["core", "platform/(deployment|progress|scheduling/starvation|tcp_probe|tls)"],
-  postgres: ["core", "startup/no_debugger", "platform", "postgres/(backup_repository|data_replacement)"],
+  postgres: ["core", "platform", "postgres/(backup_repository|data_replacement)"],
   "postgres/backup_repository": [
     "core/(wal|lookup|messages/(forks|postgres_facts)|ruleset/ruleset)",
     "platform",
@@ -82,11 +82,10 @@ const MAY_IMPORT = {
     "core",
     "grpc",
     "json_output/(status|status_snapshot|status_snapshot_parts)",
-    "startup/no_debugger",
     "(platform|postgres)/[^/]+",
     "sidecar/(event_loop|http|state_files)",
   ],
-  supervision: ["core", "startup/no_debugger", "platform", "postgres", "sidecar/(event_loop|http|node)"],
+  supervision: ["core", "platform", "postgres", "sidecar/(event_loop|http|node)"],
   admin_client: [...COMMAND_LINE, "postgres/(data_replacement/deletion|watchdog_files/pid_file)"],
   cli: [...COMMAND_LINE, "admin_client"],
   // TOP_LEVEL and FEATURE_RULES restrict this further.
@@ -106,8 +105,7 @@ const MAY_IMPORT = {
     "features/pooler/agent",
     "grpc/admin_request_client",
     "local_cluster",
-    "startup/no_debugger",
-    "platform/process/(os_user|start_child)",
+    "platform/process/(no_debugger|os_user|start_child)",
     "postgres/binaries/binaries",
   ],
   commands: [...COMMAND_LINE, "admin_client", "cli", "features", "sidecar/charts"],
@@ -125,7 +123,7 @@ const MAY_IMPORT = {
     "admin_client/(analysis/(history|warnings)|sidecars/status_query)",
     "cli/output/terminal",
     "commands/output/status_text",
-    "(config|core|features|grpc|json_output|platform|postgres|sidecar|startup/no_debugger|supervision|witness)",
+    "(config|core|features|grpc|json_output|platform|postgres|sidecar|supervision|witness)",
   ],
 };
 
@@ -144,11 +142,7 @@ const topLevelRules = TOP_LEVEL.map((directory, i) => ({
   severity: "error",
   comment: `src/${directory} may import only the directories before it in TOP_LEVEL`,
   from: { path: `^src/${directory}/` },
-  to: {
-    path: "^src/[^/]+/",
-    // Every entry point imports no_debugger.ts, which imports nothing from src.
-    pathNot: [...TOP_LEVEL.slice(0, i + 1).map((allowed) => `^src/${allowed}/`), target("startup/no_debugger")],
-  },
+  to: { path: "^src/[^/]+/", pathNot: TOP_LEVEL.slice(0, i + 1).map((allowed) => `^src/${allowed}/`) },
 }));
 
 /** The layers of the core, lowest first. A module may import lower layers, but not other modules of its own layer. */
@@ -225,16 +219,12 @@ const directoryRules = Object.entries(MAY_IMPORT).map(([directory, allowed]) => 
 
 /** These run outside a sidecar, and need neither its adapters nor the command line. */
 const STANDALONE = {
-  feed: [
-    "core/wal/lsn",
-    "postgres/session/(conninfo|saslprep|scram_client|startup_options|user_connection|user_parameters)",
-  ],
+  feed: ["core/wal/lsn", "postgres/session/(conninfo|logical_session|login)"],
   migration: [
     "core/lookup",
-    "features/feed",
     "platform",
     "postgres/roles/login_check",
-    "postgres/session/(conninfo|scram_verifier|startup_options|user_parameters)",
+    "postgres/session/(conninfo|logical_session|login|scram_verifier|startup_options|user_parameters)",
     "postgres/sql/(authentication|lexer|migration_state)",
   ],
   pooler: [

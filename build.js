@@ -31,7 +31,7 @@ const LOCAL_MODULES = join(ROOT, "node_modules");
 /** Process entry points and package exports, keyed by their name in dist. */
 const ENTRIES = {
   main: "startup/load.ts",
-  no_debugger: "startup/no_debugger.ts",
+  no_debugger: "platform/process/no_debugger.ts",
   start: "startup/start.ts",
   fill_compile_cache: "startup/fill_compile_cache.ts",
   base_backup_child: "postgres/clone/base_backup_child.ts",

@@ -1,5 +1,5 @@
-import { lostShape } from "../../src/features/regions/schema/lost.js";
-import { forceRemovalShape } from "../../src/features/regions/schema.js";
+import { lostShape } from "../../src/features/quorum_loss/schema/lost.js";
+import { forceRemovalShape } from "../../src/features/quorum_loss/schema.js";
 import { isHealthy } from "../../src/local_cluster/cluster_status.js";
 import type { WriteLoad } from "../rto/clients.js";
 import { ensure } from "../rto/faults.js";

@@ -11,7 +11,7 @@ import { collect } from "../cli/arguments/values.js";
 import type { CliContext } from "../cli/context.js";
 import { paintFor } from "../cli/output/terminal.js";
 import { runQuery } from "../cli/query.js";
-import { surveyNodes } from "../features/regions/client.js";
+import { surveyNodes } from "../features/quorum_loss/client.js";
 import { fetchSilences } from "../features/silences/command.js";
 import type { WhatIfJson } from "../json_output/inspection_schemas.js";
 import type { StatusJson } from "../json_output/schemas.js";

@@ -5,7 +5,7 @@ import { addCommonOptions, type CommonOptions } from "../cli/arguments/options.j
 import { requireLimit } from "../cli/arguments/values.js";
 import type { CliContext } from "../cli/context.js";
 import { runQuery } from "../cli/query.js";
-import { surveyNodes } from "../features/regions/client.js";
+import { surveyNodes } from "../features/quorum_loss/client.js";
 import { renderHistory } from "./output/inspection_text.js";
 
 const EXAMPLES = `

@@ -31,7 +31,7 @@ const CHECKED: ReadonlySet<string> = new Set([
   // No advice: its script deletes the temporary directory that it has created.
   "src/features/installation/command/deploy.ts",
   // A new leader is established.
-  "src/features/regions/command/force_removal.ts",
+  "src/features/quorum_loss/command/force_removal.ts",
 ]);
 
 export function findDestructiveAdvice(sources: readonly Source[]): readonly string[] {

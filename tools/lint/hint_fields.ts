@@ -14,7 +14,7 @@ const MAY_DECODE = [
   "src/core/detector/detector.ts",
   "src/features/backup/decide/problems.ts",
   "src/features/backup/service/test_schedule.ts",
-  "src/features/regions/decide/unread_sources.ts",
+  "src/features/quorum_loss/decide/unread_sources.ts",
   "src/features/upgrade/command/backups.ts",
 ];
 

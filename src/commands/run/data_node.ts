@@ -3,8 +3,8 @@
 import { createAdoptedPostgres, inspectUnmanaged } from "../../features/adoption/service.js";
 import { SourceService } from "../../features/adoption/source_service.js";
 import type { BackupService } from "../../features/backup/service.js";
-import { walOfDataNode } from "../../features/regions/service.js";
-import { startWalHold } from "../../features/regions/wal_hold.js";
+import { walOfDataNode } from "../../features/quorum_loss/service.js";
+import { startWalHold } from "../../features/quorum_loss/wal_hold.js";
 import { RestoreService } from "../../features/restore/service.js";
 import type { ReplicatedSettings } from "../../features/settings/service.js";
 import { repairDataDirMode } from "../../postgres/data_directory/modes.js";

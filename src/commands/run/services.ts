@@ -9,7 +9,7 @@ import type { KubernetesNode } from "../../features/kubernetes/service.js";
 import { AutomaticMembership } from "../../features/membership/service.js";
 import { PasswordService } from "../../features/passwords/service.js";
 import { PrewarmService } from "../../features/prewarm/service.js";
-import { regionsService } from "../../features/regions/service.js";
+import { regionsService } from "../../features/quorum_loss/service.js";
 import { type AutomaticReloadOptions, automaticReloadService } from "../../features/reload/service.js";
 import { fileEditsService } from "../../features/settings/file_edits.js";
 import { resourcesService } from "../../features/settings/resources.js";

@@ -5,7 +5,7 @@ import type { NodeConfig } from "../../config/cluster_config.js";
 import { isLoopback } from "../../config/hosts.js";
 import { ownSlotRelocation } from "../../core/view/slot_owners.js";
 import { lowestDataNodeLsn, streamingDataNodeLsns, unarchivedLsn } from "../../core/view/witness_retention.js";
-import { walOfWitness } from "../../features/regions/service.js";
+import { walOfWitness } from "../../features/quorum_loss/service.js";
 import { errorMessage, hasCode } from "../../platform/errors.js";
 import { Periodic } from "../../platform/periodic.js";
 import type { LocalNode } from "../../sidecar/node/local_node.js";

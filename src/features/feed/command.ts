@@ -11,9 +11,9 @@ import type { CliContext, RegisterCommand } from "../../cli/context.js";
 import { processTerminal, type StopReason, type Terminal } from "../../cli/output/terminal.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { FEED_ROLE, feedPassword } from "../../postgres/roles/feed_role.js";
+import type { Login, Logins } from "../../postgres/session/login.js";
 import type { Feed, FeedFailure, FeedOptions } from "./api.js";
 import { beginLine, ChangeLines, commitLine, FeedOutput, type FeedStdout, kindOfOutput } from "./command/output.js";
-import type { Login, Logins } from "./login.js";
 import { CLEAR_LINE, FeedReport, serveMetrics } from "./text.js";
 
 const EXAMPLES = `

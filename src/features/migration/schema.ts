@@ -1,5 +1,5 @@
 /** The requests and results of `quorate migrate`. */
-import type { Logins } from "../feed/login.js";
+import type { Logins } from "../../postgres/session/login.js";
 
 /** The source or the target: a cluster or a single server. Only its primary is used. */
 export interface Endpoint {

@@ -1,5 +1,5 @@
 /** The reader process. It runs one pass, so that no read can delay the sidecar's heartbeats or its state file. */
-import "../../startup/no_debugger.js";
+import "../../platform/process/no_debugger.js";
 import { errorMessage } from "../../platform/errors.js";
 import { Periodic } from "../../platform/periodic.js";
 import { limitHeapGrowth } from "../../platform/process/heap_growth.js";

@@ -2,7 +2,7 @@
  * The child process that runs PgBouncer and acts as its agent. It reads its input as the user of the test run, possibly
  * root, before it switches to PgBouncer's user, who may not have access.
  */
-import "../../startup/no_debugger.js";
+import "../../platform/process/no_debugger.js";
 import { readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { loadConfig } from "../../config/load.js";

@@ -3,7 +3,7 @@
  * also happens if the test run dies. It prints one line when the proxy is listening, and one with whatever it could not
  * clean up.
  */
-import "../../startup/no_debugger.js";
+import "../../platform/process/no_debugger.js";
 import { destroyLocalCluster } from "../cleanup.js";
 import { clusterPathsAt } from "../cluster_dir.js";
 import { LeaderProxy } from "./leader_proxy.js";

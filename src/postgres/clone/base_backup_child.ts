@@ -7,7 +7,7 @@
  */
 
 import { limitHeapGrowth } from "../../platform/process/heap_growth.js";
-import { logSignalAsJson } from "../../startup/no_debugger.js";
+import { logSignalAsJson } from "../../platform/process/no_debugger.js";
 import type { ChildMessage, StartBackup } from "./base_backup_protocol.js";
 
 logSignalAsJson();

@@ -5,6 +5,7 @@ import { checkLabelsOfNewNode } from "../../config/label_checks.js";
 import type { Credentials } from "../../core/ports.js";
 import type { Durable } from "../../core/state/durable.js";
 import type { OtherName } from "../../core/state/state.js";
+import { setSignalLogger } from "../../platform/process/no_debugger.js";
 import { chooseOsUser, type OsUser } from "../../platform/process/os_user.js";
 import type { Log } from "../../platform/telemetry/log.js";
 import {
@@ -14,7 +15,6 @@ import {
   selectBinariesFor,
 } from "../../postgres/binaries/selection.js";
 import { DEFAULT_LOCALE, hasLocale } from "../../postgres/server/locale.js";
-import { setSignalLogger } from "../../startup/no_debugger.js";
 import type { ProblemRegistry } from "../event_loop/problem_registry.js";
 import { bootstrapRecordPaths, findBootstrapRecord } from "../state_files/bootstrap_record.js";
 import { CredentialFile } from "../state_files/credential_file.js";

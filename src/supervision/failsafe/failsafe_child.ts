@@ -1,13 +1,13 @@
 /** The entry point of the failsafe process. */
 
-import "../../startup/no_debugger.js";
+import "../../platform/process/no_debugger.js";
 
+import { logSignalAsJson } from "../../platform/process/no_debugger.js";
 import { identify } from "../../platform/process/proc_table.js";
 import { setProcessName } from "../../platform/process/process_name.js";
 import { lockProgramCode } from "../../platform/scheduling/memory_lock.js";
 import { PROOF_FD, ProofFile } from "../../postgres/watchdog_files/proof_file.js";
 import { SystemClock } from "../../sidecar/event_loop/clock.js";
-import { logSignalAsJson } from "../../startup/no_debugger.js";
 import type { Instructions, Report } from "./instructions.js";
 import { announceReady, STARTING_NAME } from "./names.js";
 import { ServerConnection } from "./process/connection.js";

@@ -3,8 +3,8 @@ import { existsSync } from "node:fs";
 import { mkdir, rmdir } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { lostShape } from "../../../src/features/regions/schema/lost.js";
-import { rejoinShape } from "../../../src/features/regions/schema/rejoin.js";
+import { lostShape } from "../../../src/features/quorum_loss/schema/lost.js";
+import { rejoinShape } from "../../../src/features/quorum_loss/schema/rejoin.js";
 import { restoreCommitShape } from "../../../src/features/restore/schema.js";
 import { needsRepository } from "../features/backup/harness/backup_repository.js";
 import {

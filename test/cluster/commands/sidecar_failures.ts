@@ -95,7 +95,7 @@ export const CHANGING_COMMANDS: Readonly<Record<string, readonly Invocation[]>> 
     // Follows features/migration/command/actions.ts: maintenance
     { line: `quorate remove $LEADER ${WAIT} --yes`, prepare: "quorate maintenance $STANDBY --end" },
     { line: `quorate remove $STANDBY ${WAIT} --yes` },
-    // Follows features/regions/command/serving_primary.ts: remove
+    // Follows features/quorum_loss/command/serving_primary.ts: remove
     { line: `quorate remove $THIRD ${WAIT} --yes`, succeeds: ["witness"] },
   ],
 };

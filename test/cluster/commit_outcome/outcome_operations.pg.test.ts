@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { startAsConfigured, stopUnmanaged } from "../features/adoption/harness/unmanaged.js";
 import { addRepository, needsRepository } from "../features/backup/harness/backup_repository.js";
 import { NEEDS_DUMP, RunningMigration } from "../features/migration/harness/running_migration.js";
-import { followStatus, pgdataOf, runByHand } from "../features/regions/harness/last_copy.js";
+import { followStatus, pgdataOf, runByHand } from "../features/quorum_loss/harness/last_copy.js";
 import { expectReplaced, runJson } from "../features/restore/harness/restore_commit.js";
 import { expectUpgraded, NEEDS_PAIR, oldCluster } from "../features/upgrade/harness/upgrade.js";
 import { HEAL_MS, TestCluster } from "../harness/cluster.js";

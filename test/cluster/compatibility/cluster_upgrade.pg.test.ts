@@ -4,7 +4,7 @@ import { type ClusterPlan, withLastAsWitness } from "../../../src/local_cluster/
 import { readProcess } from "../../../src/platform/process/proc_table.js";
 import { READY_NAME } from "../../../src/supervision/failsafe/names.js";
 import { changeMembership } from "../features/membership/harness/membership_request.js";
-import { forceRemove } from "../features/regions/harness/last_copy.js";
+import { forceRemove } from "../features/quorum_loss/harness/last_copy.js";
 import { beginUnderLoad, isFailsafeReady, outlastLease, POLL } from "../fencing/unsupervised.js";
 import { type CustomizeNodes, TestCluster } from "../harness/cluster.js";
 import { paste, untilAdvised } from "../harness/hints.js";

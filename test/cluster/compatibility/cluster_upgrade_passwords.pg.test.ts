@@ -1,9 +1,9 @@
 /** Version 0.5.0 normalized every password: design/sessions.md#password-normalization */
 import { Client } from "pg";
 import { expect, test } from "vitest";
-import { openSession, WRONG_PASSWORD } from "../../../src/features/feed/sessions.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
-import { forceRemove } from "../features/regions/harness/last_copy.js";
+import { openSession, WRONG_PASSWORD } from "../../../src/postgres/session/logical_session.js";
+import { forceRemove } from "../features/quorum_loss/harness/last_copy.js";
 import type { TestCluster } from "../harness/cluster.js";
 import { paste, untilAdvised } from "../harness/hints.js";
 import { PROTECTED_DATABASE } from "./samples/passwords.js";

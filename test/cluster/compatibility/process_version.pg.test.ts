@@ -6,7 +6,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { parseLsn } from "../../../src/core/wal/lsn.js";
-import { dataNodeWal, readRecords, segmentOf } from "../../../src/features/regions/service/lost_wal/local_wal.js";
+import { dataNodeWal, readRecords, segmentOf } from "../../../src/features/quorum_loss/service/lost_wal/local_wal.js";
 import { readControlData } from "../../../src/postgres/data_directory/control_data.js";
 import { formatHistoryFile } from "../../../src/postgres/data_directory/history_file.js";
 import { nextXidAt } from "../../../src/postgres/data_directory/record_formats.js";

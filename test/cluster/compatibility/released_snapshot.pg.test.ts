@@ -4,7 +4,7 @@ import { mkdir, rm } from "node:fs/promises";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
 import { chooseOsUser, chownToUser } from "../../../src/platform/process/os_user.js";
-import { forceRemove, pgdataOf, stateOf } from "../features/regions/harness/last_copy.js";
+import { forceRemove, pgdataOf, stateOf } from "../features/quorum_loss/harness/last_copy.js";
 import { TestCluster } from "../harness/cluster.js";
 import { followHint, untilAdvised } from "../harness/hints.js";
 import { dedicatedCluster } from "../harness/scenarios.js";

@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 import { historyShape } from "../../../src/json_output/inspection_schemas.js";
 import type { LocalStatus } from "../../../src/local_cluster/cluster_status.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
-import { stateOf } from "../features/regions/harness/last_copy.js";
+import { stateOf } from "../features/quorum_loss/harness/last_copy.js";
 import { settingsHistory, valuesOf } from "../features/settings/harness/config_command.js";
 import type { TestCluster } from "../harness/cluster.js";
 import { paste } from "../harness/hints.js";

@@ -7,7 +7,7 @@ import type { ClusterPlan, NodePlan } from "../../../src/local_cluster/plan.js";
 import { NEEDS_RESETWAL, restoreSample, startAndResume } from "../compatibility/samples/restore.js";
 import { readSample } from "../compatibility/samples/sample_file.js";
 import { addRepository, needsRepository } from "../features/backup/harness/backup_repository.js";
-import { forceRemove } from "../features/regions/harness/last_copy.js";
+import { forceRemove } from "../features/quorum_loss/harness/last_copy.js";
 import { expectReplaced, prepareCopy } from "../features/restore/harness/restore_commit.js";
 import { clusterBinaries } from "../harness/binaries.js";
 import { HEAL_MS, TestCluster } from "../harness/cluster.js";

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { parseLsn } from "../../../src/core/wal/lsn.js";
-import { forceRemovalShape } from "../../../src/features/regions/schema.js";
+import { forceRemovalShape } from "../../../src/features/quorum_loss/schema.js";
 import { withLastAsWitness } from "../../../src/local_cluster/plan.js";
 import { byDepth } from "../../support/depth.js";
 import { changeMembership } from "../features/membership/harness/membership_request.js";

@@ -1,6 +1,6 @@
 import { afterEach, beforeAll, expect, onTestFinished, test } from "vitest";
 import type { Pooler } from "../../../src/core/messages/poolers.js";
-import { LAST_COPY_RPC } from "../../../src/features/regions/schema/last_copy.js";
+import { LAST_COPY_RPC } from "../../../src/features/quorum_loss/schema/last_copy.js";
 import { fetchReport, fetchStatus } from "../../../src/grpc/admin_client.js";
 import { ADMIN_CALLS, jsonCall, SIDECAR_CALLS, sendAdminRequest } from "../../../src/grpc/admin_request_client.js";
 import type { Membership } from "../../../src/grpc/authorizer.js";

@@ -8,8 +8,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Client } from "pg";
 import { type Lsn, parseLsn } from "../../../core/wal/lsn.js";
 import { Mutex } from "../../../platform/mutex.js";
+import { firstRow } from "../../../postgres/session/logical_session.js";
 import { FeedError } from "../decide/feed_error.js";
-import { firstRow } from "../sessions.js";
 
 /** The probe modifies no table. Subscribers see it only if they request logical decoding messages. */
 const PROBE_SQL = `

@@ -6,9 +6,9 @@ import { Periodic } from "../../../platform/periodic.js";
 import { INVALID_CONNINFO } from "../../../postgres/session/conninfo.js";
 import { requireResponse } from "../../../postgres/session/deadline.js";
 import { destroyClient } from "../../../postgres/session/destroy_client.js";
+import { firstRow, hostPortOf, openSession, WRONG_PASSWORD } from "../../../postgres/session/logical_session.js";
+import type { Address } from "../../../postgres/session/login.js";
 import { FeedError } from "../decide/feed_error.js";
-import type { Address } from "../login.js";
-import { firstRow, hostPortOf, openSession, WRONG_PASSWORD } from "../sessions.js";
 
 export interface Leader {
   /** Host and port. */

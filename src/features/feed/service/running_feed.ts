@@ -1,9 +1,9 @@
 import { formatLsn, parseLsn } from "../../../core/wal/lsn.js";
 import { connectionErrorMessage } from "../../../platform/errors.js";
+import { addressesOf } from "../../../postgres/session/logical_session.js";
+import type { Logins } from "../../../postgres/session/login.js";
 import type { Change, Feed, FeedOptions, Progress, Transaction } from "../api.js";
 import { FeedError } from "../decide/feed_error.js";
-import type { Logins } from "../login.js";
-import { addressesOf } from "../sessions.js";
 import type { Message } from "./pgoutput.js";
 import { Source, type SourceOptions } from "./source.js";
 import { beginNow, beginWithSnapshot } from "./start.js";

@@ -3,10 +3,10 @@
 import { type Client, escapeIdentifier, escapeLiteral } from "pg";
 import { identifier, psqlCommand, qualifiedName, sql } from "../../../core/sql_hint.js";
 import { type Lsn, parseLsn } from "../../../core/wal/lsn.js";
+import { firstRow } from "../../../postgres/session/logical_session.js";
 import { traitsOf } from "../../../postgres/versions.js";
 import { RESTART_HINT } from "../decide/failure.js";
 import { FeedError } from "../decide/feed_error.js";
-import { firstRow } from "../sessions.js";
 import type { Leader } from "./leader.js";
 
 /** PostgreSQL 15 has neither `failover` nor `invalidation_reason`, so these columns are read through JSON. */

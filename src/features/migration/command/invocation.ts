@@ -6,7 +6,7 @@ import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
 import { type CommonOptions, requireConfig } from "../../../cli/arguments/options.js";
 import type { CliContext } from "../../../cli/context.js";
 import type { ClusterConfig } from "../../../config/cluster_config.js";
-import type { Login } from "../../feed/login.js";
+import type { Login } from "../../../postgres/session/login.js";
 import { type Endpoint, SOURCE, TARGET } from "../schema.js";
 import { WaitReporter } from "../service/waits.js";
 import { migration } from "../service.js";

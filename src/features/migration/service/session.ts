@@ -6,7 +6,6 @@ import { withTimeout } from "../../../platform/polling.js";
 import { type Conninfo, joinServers, serverName, splitServers } from "../../../postgres/session/conninfo.js";
 import { requireResponse } from "../../../postgres/session/deadline.js";
 import { destroyClient } from "../../../postgres/session/destroy_client.js";
-import { MIGRATION_DATABASE, MIGRATION_TRUST } from "../../../postgres/sql/migration_state.js";
 import {
   addressesOf,
   clusterParameters,
@@ -14,7 +13,8 @@ import {
   hostPortOf,
   openSession,
   uriWithDatabase,
-} from "../../feed/sessions.js";
+} from "../../../postgres/session/logical_session.js";
+import { MIGRATION_DATABASE, MIGRATION_TRUST } from "../../../postgres/sql/migration_state.js";
 import type { Endpoint } from "../schema.js";
 import { MigrationRefused } from "./error.js";
 import { releaseSession, type Session, takeIdleSession } from "./session_reuse.js";

@@ -12,8 +12,8 @@ import {
   splitServers,
   without,
 } from "../../../postgres/session/conninfo.js";
+import { clusterParameters } from "../../../postgres/session/logical_session.js";
 import { restrict } from "../../../postgres/session/user_parameters.js";
-import { clusterParameters } from "../../feed/sessions.js";
 import type { Endpoint } from "../schema.js";
 import { MigrationRefused } from "./error.js";
 import { firstValue, passwordOf, rowsOf, STATE_DATABASE, withSession } from "./session.js";

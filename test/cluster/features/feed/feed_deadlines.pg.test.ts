@@ -4,10 +4,10 @@ import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import pg from "pg";
 import { expect, onTestFinished, test } from "vitest";
 import { findLeader } from "../../../../src/features/feed/service/leader.js";
-import { addressesOf } from "../../../../src/features/feed/sessions.js";
 import { HOST } from "../../../../src/local_cluster/plan.js";
 import { requireLiveServer } from "../../../../src/postgres/session/deadline.js";
 import { destroyClient } from "../../../../src/postgres/session/destroy_client.js";
+import { addressesOf } from "../../../../src/postgres/session/logical_session.js";
 import { tempDir } from "../../../support/temp_dir.js";
 import { StandaloneServer } from "../../harness/standalone_server.js";
 

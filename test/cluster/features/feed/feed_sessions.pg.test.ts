@@ -2,9 +2,9 @@
 import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { ADOPTION_FACTS, type AdoptionFactsRow } from "../../../../src/features/adoption/service/sql.js";
-import { addressesOf, openSession } from "../../../../src/features/feed/sessions.js";
 import { destroyClient } from "../../../../src/postgres/session/destroy_client.js";
 import { LeaderSession } from "../../../../src/postgres/session/leader_session.js";
+import { addressesOf, openSession } from "../../../../src/postgres/session/logical_session.js";
 import { MAJOR_MIN } from "../../../../src/postgres/versions.js";
 import { binaries, Instance, SUPERUSER } from "../../server_harness/instance.js";
 

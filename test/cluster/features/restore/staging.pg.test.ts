@@ -1,5 +1,5 @@
 // Follows core/hints.ts: open-snapshot
-// Follows features/regions/service/last_copy/original.ts: open-snapshot
+// Follows features/quorum_loss/service/last_copy/original.ts: open-snapshot
 // Follows features/restore/command/copies.ts: restore
 // Follows features/restore/decide/masking.ts: reload
 // Follows features/restore/service/commit/cluster_recovery.ts: restore
@@ -13,7 +13,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, onTestFinished, type TestContext, test } from "vitest";
 import { parseDocument } from "yaml";
-import { openSnapshotShape } from "../../../../src/features/regions/schema.js";
+import { openSnapshotShape } from "../../../../src/features/quorum_loss/schema.js";
 import type { NodeCopyJson } from "../../../../src/json_output/restore.js";
 import type { StatusJson } from "../../../../src/json_output/schemas.js";
 import { withLastAsWitness } from "../../../../src/local_cluster/plan.js";
@@ -30,7 +30,7 @@ import {
   setSection,
   type TestRepository,
 } from "../backup/harness/backup_repository.js";
-import { pgdataOf } from "../regions/harness/last_copy.js";
+import { pgdataOf } from "../quorum_loss/harness/last_copy.js";
 
 const RESTORE = ["restore", "--to", "latest", "--commit", "--yes"];
 const PLAN = { walSegment: "1MB", settings: { archive_timeout: "10s", max_prepared_transactions: "2" } };

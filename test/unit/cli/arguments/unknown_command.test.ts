@@ -16,7 +16,7 @@ import { registerWatch } from "../../../../src/commands/watch.js";
 import { registerAdopt } from "../../../../src/features/adoption/command.js";
 import { registerRemove } from "../../../../src/features/membership/command.js";
 import { registerMigration } from "../../../../src/features/migration/command.js";
-import { registerForceRemove } from "../../../../src/features/regions/command.js";
+import { registerForceRemove } from "../../../../src/features/quorum_loss/command.js";
 import { freePorts } from "../../../../src/local_cluster/free_ports.js";
 import { tempDir } from "../../../support/temp_dir.js";
 import { cli, errorCode } from "../cli_run.js";

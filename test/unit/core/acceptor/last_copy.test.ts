@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { compact } from "../../../../src/core/ruleset/effective_rulesets.js";
 import { statusOf } from "../../../../src/core/status/status.js";
-import { removalRecords } from "../../../../src/features/regions/decide/last_copy.js";
+import { removalRecords } from "../../../../src/features/quorum_loss/decide/last_copy.js";
 import { Script } from "../../../traces/script.js";
 import { ScriptedCluster } from "../../../traces/scripted_cluster.js";
 

@@ -6,7 +6,7 @@
 import { type Client, DatabaseError } from "pg";
 import { ConninfoError } from "../../../../postgres/session/conninfo.js";
 import { destroyClient } from "../../../../postgres/session/destroy_client.js";
-import { addressesOf, hostPortOf, openSession, uriWithDatabase } from "../../../feed/sessions.js";
+import { addressesOf, hostPortOf, openSession, uriWithDatabase } from "../../../../postgres/session/logical_session.js";
 import type { Endpoint, PossibleLoss, SourceLostRequest } from "../../schema.js";
 import { MigrationRefused } from "../error.js";
 import { takeMigrationLock } from "../lock.js";

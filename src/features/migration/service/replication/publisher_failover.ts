@@ -6,7 +6,7 @@
  */
 import type { Client } from "pg";
 import { destroyClient } from "../../../../postgres/session/destroy_client.js";
-import { addressesOf, openSession, uriWithDatabase } from "../../../feed/sessions.js";
+import { addressesOf, openSession, uriWithDatabase } from "../../../../postgres/session/logical_session.js";
 import type { Endpoint } from "../../schema.js";
 import { MigrationRefused } from "../error.js";
 import { firstValue, type Row, rowsOf, STATE_DATABASE, withSession } from "../session.js";

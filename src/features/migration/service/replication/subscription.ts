@@ -3,8 +3,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Client, escapeLiteral } from "pg";
 import { deadlineAfter } from "../../../../platform/polling.js";
+import { uriWithDatabase } from "../../../../postgres/session/logical_session.js";
 import { traitsOf } from "../../../../postgres/versions.js";
-import { uriWithDatabase } from "../../../feed/sessions.js";
 import { firstValue, majorOf, rowsOf } from "../session.js";
 import type { MigratedDatabase } from "../state.js";
 import { APPLY_ROLE } from "./migration_roles.js";

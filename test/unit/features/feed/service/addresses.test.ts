@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { addressesOf, hostPortOf } from "../../../../../src/features/feed/sessions.js";
+import { addressesOf, hostPortOf } from "../../../../../src/postgres/session/logical_session.js";
 
 test("a multi-host URI yields one URI per host, with the same credentials, database and options", () => {
   const all = addressesOf(

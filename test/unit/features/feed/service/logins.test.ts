@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { openSession } from "../../../../../src/features/feed/sessions.js";
+import { openSession } from "../../../../../src/postgres/session/logical_session.js";
 import { ScramRequired } from "../../../../../src/postgres/session/scram_client.js";
 import { errorResponse, PASSWORD_REQUESTS, recordingServer } from "../../../../support/recording_server.js";
 
