@@ -147,6 +147,7 @@ const topLevelRules = TOP_LEVEL.map((directory, i) => ({
 
 /** The layers of the core, lowest first. A module may import lower layers, but not other modules of its own layer. */
 const CORE_LAYERS = [
+  ["failure"],
   [
     "assert",
     "limits",
@@ -207,7 +208,7 @@ const layerRules = (directory, layers) =>
 
 /** Helpers that every directory except the core may import. */
 const SHARED =
-  "(core/sql_hint|platform/(duties|errors|exists|format|host_resolver|json_file|mutex|periodic|polling|process/run_program)|postgres/(versions|session/(deadline|destroy_client)))";
+  "(core/(failure|sql_hint)|platform/(duties|errors|exists|format|host_resolver|json_file|mutex|periodic|polling|process/run_program)|postgres/(versions|session/(deadline|destroy_client)))";
 
 const directoryRules = Object.entries(MAY_IMPORT).map(([directory, allowed]) => ({
   name: `${directory}-imports`,

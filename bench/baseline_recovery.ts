@@ -1,11 +1,12 @@
 import { existsSync } from "node:fs";
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { Failure } from "../src/core/failure.js";
 import { type ConnectTarget, connect, disconnect } from "../src/local_cluster/client.js";
 import { HOST, type NodePlan } from "../src/local_cluster/plan.js";
 import { sendSignal } from "../src/local_cluster/proc_files.js";
 import { listPostgres } from "../src/local_cluster/processes.js";
-import { LocalClusterError, until } from "../src/local_cluster/waiting.js";
+import { until } from "../src/local_cluster/waiting.js";
 import { chooseOsUser, chownToUser } from "../src/platform/process/os_user.js";
 import { readPostmasterPid } from "../src/postgres/data_directory/postmaster_pid.js";
 import { stopFast } from "../src/postgres/server/fence.js";
@@ -37,7 +38,7 @@ export async function measureCrashRestart(
   const release = await applyLoad(address, context.signal);
   const pid = (await readPostmasterPid(dataDir))?.pid;
   const postmaster = listPostgres(dataDir).find((entry) => entry.pid === pid);
-  if (postmaster === undefined) throw new LocalClusterError(`no postmaster is running in ${dataDir}`);
+  if (postmaster === undefined) throw new Failure("demo_failed", `no postmaster is running in ${dataDir}`);
   const atMs = performance.now();
   sendSignal(postmaster, "SIGKILL");
   // A new postmaster refuses to start until all processes of the old one have exited. The dying postmaster loses its

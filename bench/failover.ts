@@ -1,11 +1,12 @@
 import { join, resolve } from "node:path";
 import type * as z from "zod";
+import { hasPublicCode } from "../src/core/failure.js";
 import { destroyLocalCluster } from "../src/local_cluster/cleanup.js";
 import { createClusterDir } from "../src/local_cluster/cluster_dir.js";
 import { FAULTS } from "../src/local_cluster/fault.js";
 import { HOST } from "../src/local_cluster/plan.js";
 import { createTable, findLostRows, readAllNodes, verifyRows } from "../src/local_cluster/verify.js";
-import { LocalClusterError, pause } from "../src/local_cluster/waiting.js";
+import { pause } from "../src/local_cluster/waiting.js";
 import { CLIENTS, RETRY_MS, Writer } from "../src/local_cluster/writer.js";
 import { type Bench, describeMachine, runBench } from "./bench.js";
 import type { benchFailoverShape } from "./json_schemas.js";
@@ -130,7 +131,7 @@ async function trial({ signal, log }: Bench, series: Series, fault: BenchFault, 
   await pause(WRITE_BEFORE_MS + phase * peer.cycleMs, signal);
   const before = writer.ledger.counts().acked;
   const outage = await peer.failOver(fault, leader, writer).catch((error: unknown) => {
-    if (signal.aborted || !(error instanceof LocalClusterError)) throw error;
+    if (signal.aborted || !hasPublicCode(error)) throw error;
     log(`stuck: ${error.message}`);
     return null;
   });

@@ -1,11 +1,12 @@
 import { join } from "node:path";
+import { Failure } from "../src/core/failure.js";
 import { connect, disconnect } from "../src/local_cluster/client.js";
 import { failOver } from "../src/local_cluster/failover.js";
 import { type Fault, kill } from "../src/local_cluster/fault.js";
 import { freePorts } from "../src/local_cluster/free_ports.js";
 import { HOST, LOW_MEMORY_SETTINGS, type NodePlan, planNodes, portsNeeded } from "../src/local_cluster/plan.js";
 import { readEntry } from "../src/local_cluster/proc_files.js";
-import { LocalClusterError, until } from "../src/local_cluster/waiting.js";
+import { until } from "../src/local_cluster/waiting.js";
 import type { Writer } from "../src/local_cluster/writer.js";
 import { abortAfter } from "../src/platform/polling.js";
 import { chooseOsUser } from "../src/platform/process/os_user.js";
@@ -115,12 +116,13 @@ export async function patroniPeer(bench: Bench, peer: PatroniName): Promise<Peer
       if (fault === "switchover") throw new Error("unreachable: switchovers are not compared with Patroni");
       const manager = readEntry(cluster.pidOf(leader.id));
       const postmaster = readEntry((await readPostmasterPid(join(leader.dataDir, "pgdata")))?.pid ?? 0);
-      if (manager === null || postmaster === null) throw new LocalClusterError(`${leader.id} exited before the fault`);
+      if (manager === null || postmaster === null)
+        throw new Failure("demo_failed", `${leader.id} exited before the fault`);
       const { atMs } = await kill(fault, { manager, postmaster, dir: leader.dataDir }, signal);
       if (fault === "node") killed.push(leader.id);
       const deadline = abortAfter(OUTAGE_MAX_MS, signal);
       const firstMs = await writer.firstAckSince(atMs, deadline).catch(() => {
-        throw new LocalClusterError(`${scope} accepted no write for ${OUTAGE_MAX_MS / 1000} s`);
+        throw new Failure("demo_failed", `${scope} accepted no write for ${OUTAGE_MAX_MS / 1000} s`);
       });
       return { outage_ms: rounded(firstMs - atMs, 1) };
     },

@@ -1,3 +1,4 @@
+import { Failure } from "../src/core/failure.js";
 import type { ChangeResult, RulesetChangeRequest } from "../src/core/messages/admin_requests.js";
 import type { Policy } from "../src/core/ruleset/policy.js";
 import { ADMIN_CALLS, sendAdminRequest } from "../src/grpc/admin_request_client.js";
@@ -8,7 +9,7 @@ import { HOST } from "../src/local_cluster/plan.js";
 import { sendSignal } from "../src/local_cluster/proc_files.js";
 import { listPostgres } from "../src/local_cluster/processes.js";
 import { createTable } from "../src/local_cluster/verify.js";
-import { LocalClusterError, pause, wallMs } from "../src/local_cluster/waiting.js";
+import { pause, wallMs } from "../src/local_cluster/waiting.js";
 import { Writer } from "../src/local_cluster/writer.js";
 import { type Bench, describeMachine, leaderIn, runBench, startCluster } from "./bench.js";
 import { integerFlag } from "./options.js";
@@ -129,9 +130,9 @@ async function requestChange(cluster: LocalCluster, { policy = null, members = [
     cause: "requested by the benchmark",
   };
   const reply = await sendAdminRequest(to, ADMIN_CALLS.changeRules, request);
-  if (!reply.ok) throw new LocalClusterError(`could not send the request: ${reply.reason}`);
+  if (!reply.ok) throw new Failure("demo_failed", `could not send the request: ${reply.reason}`);
   if (reply.result.kind !== "done")
-    throw new LocalClusterError(`could not change the ruleset: ${describeFailure(reply.result)}`);
+    throw new Failure("demo_failed", `could not change the ruleset: ${describeFailure(reply.result)}`);
 }
 
 function describeFailure(result: Exclude<ChangeResult, { kind: "done" }>): string {
@@ -165,7 +166,7 @@ async function measureFollowerLoss(
   );
   await pause(QUIET_MS, signal);
   const node = requiredFollower(status, zoneBNodes);
-  if (node === undefined) throw new LocalClusterError("synchronous_standby_names lists no node of zone b");
+  if (node === undefined) throw new Failure("demo_failed", "synchronous_standby_names lists no node of zone b");
   const frozen = how === "frozen" ? listPostgres(node.data_dir) : [];
   const atMs = wallMs();
   for (const entry of frozen) sendSignal(entry, "SIGSTOP");

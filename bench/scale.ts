@@ -3,6 +3,7 @@ import { cp } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import type * as z from "zod";
+import { Failure } from "../src/core/failure.js";
 import { destroyLocalCluster } from "../src/local_cluster/cleanup.js";
 import { type ConnectTarget, connect, disconnect } from "../src/local_cluster/client.js";
 import type { LocalCluster } from "../src/local_cluster/cluster.js";
@@ -13,7 +14,7 @@ import { HOST, type NodePlan } from "../src/local_cluster/plan.js";
 import { isStillRunning, readEntry, sendSignal } from "../src/local_cluster/proc_files.js";
 import { quorateCommand } from "../src/local_cluster/sidecars.js";
 import { createTable } from "../src/local_cluster/verify.js";
-import { LocalClusterError, pause, until } from "../src/local_cluster/waiting.js";
+import { pause, until } from "../src/local_cluster/waiting.js";
 import { CLIENTS, Writer } from "../src/local_cluster/writer.js";
 import { readSettings } from "./baseline_cluster.js";
 import { measureCrashRestart, measurePromotion } from "./baseline_recovery.js";
@@ -89,7 +90,7 @@ async function measureSize(outer: Bench, size: Size, { trials, idle_s }: Options
     const [crashNode, standbyNode] = cluster.plan.nodes;
     await stopSidecars(cluster, signal);
     if (crashNode === undefined || standbyNode === undefined)
-      throw new LocalClusterError("the cluster has too few nodes");
+      throw new Failure("demo_failed", "the cluster has too few nodes");
     const promote_ms = rounded(await measurePromotion(bench, standbyNode, settings), 0);
     const restart_ms = rounded(await measureCrashRestart(bench, crashNode, settings, size.applyLoad), 0);
     // `rm` removes several hundred thousand files ten times faster than `destroyLocalCluster` does.

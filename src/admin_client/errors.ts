@@ -1,3 +1,5 @@
+import { Failure, type FailureOptions } from "../core/failure.js";
+
 /** Exit codes of all commands except `status`. Scripts rely on these numbers. */
 export const EXIT = {
   done: 0,
@@ -21,16 +23,14 @@ export const STATUS_EXIT = { healthy: 0, degraded: 1, noLeader: 2, unreachable: 
 export type ExitCode = (typeof EXIT)[keyof typeof EXIT] | (typeof STATUS_EXIT)[keyof typeof STATUS_EXIT];
 
 /** Terminates a command with a message for the user, and an exit code and error code for scripts. */
-export class CommandFailed extends Error {
-  override readonly name = "CommandFailed";
-
-  /** @param code identifies the cause, in snake_case. It is a released interface, unlike the message. */
+export class CommandFailed extends Failure {
   constructor(
     readonly exitCode: ExitCode,
-    readonly code: string,
-    message: string,
+    code: string,
+    reason: string,
+    options?: FailureOptions,
   ) {
-    super(message);
+    super(code, reason, options);
   }
 }
 
@@ -39,16 +39,9 @@ export class RejectedWord extends CommandFailed {
   constructor(
     readonly word: string,
     code: string,
-    message: string,
+    reason: string,
+    options?: FailureOptions,
   ) {
-    super(EXIT.usage, code, message);
+    super(EXIT.usage, code, reason, options);
   }
-}
-
-/**
- * Returns the code of a Quorate error, or `fallback`. OS error codes and SQLSTATEs are not lower case and are ignored.
- */
-export function errorCodeOf(error: unknown, fallback: string): string {
-  const code = error instanceof Error && "code" in error ? error.code : null;
-  return typeof code === "string" && /^[a-z][a-z0-9_]*$/.test(code) ? code : fallback;
 }

@@ -1,8 +1,9 @@
 import { resolve } from "node:path";
-import { CommandFailed, EXIT, errorCodeOf } from "../admin_client/errors.js";
+import { CommandFailed, EXIT } from "../admin_client/errors.js";
 import { addOutputOption, type OutputFormat } from "../cli/arguments/options.js";
 import type { RegisterCommand } from "../cli/context.js";
 import { printResult } from "../cli/output/render.js";
+import { errorCodeOf } from "../core/failure.js";
 import type { CommitGuardJson } from "../features/installation/schema.js";
 import { errorMessage } from "../platform/errors.js";
 

@@ -1,6 +1,6 @@
 import { type Command, Option } from "commander";
 import { CONFIG_OPTION_HELP, requireNode } from "../admin_client/configuration/lookup.js";
-import { CommandFailed, EXIT, errorCodeOf } from "../admin_client/errors.js";
+import { CommandFailed, EXIT } from "../admin_client/errors.js";
 import type { NodeDataPorts } from "../admin_client/node/data_removal.js";
 import { describeSource, reinit } from "../admin_client/node/reinit.js";
 import { SidecarUnit } from "../admin_client/node/systemd_unit.js";
@@ -9,6 +9,7 @@ import { addOutputOption, type CommonOptions, requireConfig } from "../cli/argum
 import type { CliContext } from "../cli/context.js";
 import { reportOutcome } from "../cli/operation.js";
 import type { NodeConfig } from "../config/cluster_config.js";
+import { errorCodeOf } from "../core/failure.js";
 import type { ReinitJson } from "../json_output/operation_schemas.js";
 import { CLONE_SOURCES, type RequestedSource } from "../platform/requested_source.js";
 

@@ -1,7 +1,7 @@
 import { writeSync } from "node:fs";
 import type { Command } from "commander";
 import { requireNode } from "../admin_client/configuration/lookup.js";
-import { CommandFailed, EXIT, errorCodeOf } from "../admin_client/errors.js";
+import { CommandFailed, EXIT } from "../admin_client/errors.js";
 import { prepareDataDir } from "../admin_client/node/startup_checks.js";
 import {
   addCommonOptions,
@@ -11,6 +11,7 @@ import {
 } from "../cli/arguments/options.js";
 import type { CliContext } from "../cli/context.js";
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
+import { errorCodeOf } from "../core/failure.js";
 import { errorMessage } from "../platform/errors.js";
 import { isContainerMainProcess } from "../platform/process/container.js";
 import { startKeepalives } from "../platform/process/container_supervisor.js";

@@ -1,8 +1,8 @@
 /** Labels that differ only in spelling. A file with them still loads, because an existing cluster must start. */
 
+import { Failure } from "../core/failure.js";
 import { findSpellingConflict, SPELLING_HINT } from "../core/ruleset/label_spellings.js";
 import type { Durable } from "../core/state/durable.js";
-import { CodedError } from "../platform/errors.js";
 import type { CheckInput } from "./check_input.js";
 import type { ClusterConfig } from "./cluster_config.js";
 import type { Problem } from "./problems.js";
@@ -18,9 +18,9 @@ export function labelSpellingProblems({ source, nodes }: CheckInput): readonly P
 export function checkLabelsOfNewNode(
   { file, nodes }: ClusterConfig,
   { hadData, systemIdentifier }: Pick<Durable, "hadData" | "systemIdentifier">,
-): CodedError | null {
+): Failure | null {
   const conflict = hadData || systemIdentifier !== null ? null : findSpellingConflict(nodes);
   if (conflict === null) return null;
   const reason = `could not start a new node with ${file}: ${conflict.reason}`;
-  return new CodedError("label_spellings_differ", reason, { hint: SPELLING_HINT });
+  return new Failure("label_spellings_differ", reason, { hint: SPELLING_HINT });
 }

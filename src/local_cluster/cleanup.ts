@@ -1,11 +1,12 @@
 import { readdir, readFile, rm } from "node:fs/promises";
 import { basename, join } from "node:path";
+import { hasPublicCode } from "../core/failure.js";
 import type { ClusterPaths } from "./cluster_dir.js";
 import { removeClusterDir } from "./cluster_dir.js";
 import { isStillRunning, sendSignal } from "./proc_files.js";
 import { type ClusterProcess, listClusterProcesses } from "./processes.js";
 import { freeSegments, listSegments, readSegmentFilter } from "./shared_memory.js";
-import { LocalClusterError, until } from "./waiting.js";
+import { until } from "./waiting.js";
 
 /** A sidecar fences PostgreSQL before it exits, which can be slow during initdb or a clone, or on a busy host. */
 const TERM_MS = 20_000;
@@ -63,7 +64,7 @@ async function waitForExit(deadlineMs: number, running: () => readonly ClusterPr
   const none = () => (running().some(isStillRunning) ? null : true);
   await until(none, { what: "the processes to exit", deadlineMs, everyMs: POLL_INTERVAL_MS, signal: NEVER }).catch(
     (error) => {
-      if (!(error instanceof LocalClusterError)) throw error;
+      if (!hasPublicCode(error)) throw error;
     },
   );
 }

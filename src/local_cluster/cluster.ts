@@ -2,17 +2,13 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { loadConfig } from "../config/load.js";
 import { formatProblem } from "../config/problems.js";
+import { Failure } from "../core/failure.js";
 import type { ClusterPaths } from "./cluster_dir.js";
 import { describeProblem, isHealthy, type LocalStatus, pollClusterStatus } from "./cluster_status.js";
 import { commitGuardOf } from "./commit_guard.js";
 import { type ClusterPlan, configText, PASSWORD_FILE } from "./plan.js";
 import { logTail, type Sidecar, startSidecar } from "./sidecars.js";
-import { LocalClusterError, until } from "./waiting.js";
-
-/** The configuration is invalid (exit code 78). */
-export class ConfigRefused extends Error {
-  override readonly name = "ConfigRefused";
-}
+import { until } from "./waiting.js";
 
 const LOG_LINES = 8;
 const STATUS_EVERY_MS = 50;
@@ -39,7 +35,7 @@ export class LocalCluster {
     if (password !== null) await writeFile(join(this.paths.dir, PASSWORD_FILE), `${password}\n`, { mode: 0o600 });
     await writeFile(this.paths.config, configText(this.plan));
     const loaded = await loadConfig({ file: this.paths.config, env: {}, secrets: "skip" });
-    if (loaded.kind === "refused") throw new ConfigRefused(loaded.problems.map(formatProblem).join("\n"));
+    if (loaded.kind === "refused") throw new Failure("CONFIG_REFUSED", loaded.problems.map(formatProblem).join("\n"));
     // This needs PostgreSQL's binaries, whose absence must not hide an invalid plan.
     await writeFile(this.paths.config, configText({ ...this.plan, commitGuard: await commitGuardOf(this.plan) }));
   }
@@ -101,7 +97,7 @@ export class LocalCluster {
   #requireSidecars(): void {
     for (const sidecar of this.#sidecars.values()) {
       const exit = sidecar.exit();
-      if (exit !== null) throw new LocalClusterError(`sidecar of ${sidecar.id} exited unexpectedly (${exit})`);
+      if (exit !== null) throw new Failure("demo_failed", `sidecar of ${sidecar.id} exited unexpectedly (${exit})`);
     }
   }
 }

@@ -1,8 +1,8 @@
 import { chmod, mkdir, mkdtemp, readdir, readFile, realpath, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
+import { Failure } from "../core/failure.js";
 import { readEntry } from "./proc_files.js";
-import { LocalClusterError } from "./waiting.js";
 
 /** The files of a local cluster. Paths have symbolic links resolved, so that they match those in /proc. */
 export interface ClusterPaths {
@@ -30,10 +30,10 @@ export function clusterPathsAt(dir: string): ClusterPaths {
 /** Creates the cluster directory: `requestedDir`, which must be empty or not exist, or else a temporary one. */
 export async function createClusterDir(requestedDir: string | undefined): Promise<ClusterPaths> {
   if (readEntry(process.pid) === null)
-    throw new LocalClusterError(
+    throw new Failure(
+      "unsupported_platform",
       "could not create a local cluster: it requires Linux with /proc to find and stop its processes. Hint: use a " +
         "Linux container or virtual machine, or start a cluster with Docker Compose (docs/installation/docker.md).",
-      "unsupported_platform",
     );
   const dir = await realpath(requestedDir === undefined ? await createTempDir() : await createEmptyDir(requestedDir));
   const paths = clusterPathsAt(dir);
@@ -59,10 +59,10 @@ async function createEmptyDir(requestedDir: string): Promise<string> {
   const dir = resolve(requestedDir);
   await mkdir(dir, { recursive: true });
   if ((await readdir(dir)).length > 0)
-    throw new LocalClusterError(
+    throw new Failure(
+      "directory_not_empty",
       `directory ${dir} is not empty. Hint: choose another directory with --dir, or, if it holds a demo started ` +
         `with --keep, run \`quorate demo stop --dir ${dir}\`.`,
-      "directory_not_empty",
     );
   return dir;
 }
@@ -72,10 +72,10 @@ async function requireSearchable(dir: string): Promise<void> {
   if (process.geteuid?.() !== 0) return;
   for (let path = dir; ; path = dirname(path)) {
     if (((await stat(path)).mode & OTHERS_EXECUTE) === 0)
-      throw new LocalClusterError(
+      throw new Failure(
+        "directory_not_accessible",
         `directory ${path} is not accessible to the unprivileged user that PostgreSQL must run as. Hint: choose ` +
           "another directory with --dir, or set TMPDIR.",
-        "directory_not_accessible",
       );
     if (path === dirname(path)) return;
   }
@@ -85,18 +85,18 @@ async function requireSearchable(dir: string): Promise<void> {
 export async function findClusterDir(dir: string): Promise<ClusterPaths> {
   const path = await realpath(resolve(dir)).catch(() => null);
   if (path === null)
-    throw new LocalClusterError(
+    throw new Failure(
+      "directory_not_found",
       `demo directory ${resolve(dir)} does not exist. Hint: specify the directory that \`quorate demo --keep\` ` +
         "printed; without --keep, the directory is removed.",
-      "directory_not_found",
     );
   const paths = clusterPathsAt(path);
   const text = await readFile(paths.marker, "utf8").catch(() => "");
   if (!text.includes(MARKER_SCHEMA))
-    throw new LocalClusterError(
+    throw new Failure(
+      "not_a_demo_directory",
       `${path} is not a demo directory: ${MARKER} is missing; nothing was changed. Hint: specify the directory ` +
         `that \`quorate demo --keep\` printed.`,
-      "not_a_demo_directory",
     );
   return paths;
 }

@@ -1,8 +1,8 @@
+import { Failure } from "../core/failure.js";
 import { abortAfter } from "../platform/polling.js";
 import type { LocalCluster } from "./cluster.js";
 import { isHealthy, type LocalStatus, type LocalStatusNode, type NodePhases } from "./cluster_status.js";
 import { type AnyFault, injectFault } from "./fault.js";
-import { LocalClusterError } from "./waiting.js";
 import type { Writer } from "./writer.js";
 
 export interface Failover {
@@ -61,7 +61,7 @@ export async function failOver(options: FailoverOptions): Promise<Failover> {
   const leader = leaderOf(after);
   const phases = mergePhases(after, after.term ?? 0);
   if (phases === null || after.term === null || leader.timeline === null)
-    throw new LocalClusterError(`cluster status contains no election timings for term ${after.term}`);
+    throw new Failure("demo_failed", `cluster status contains no election timings for term ${after.term}`);
   return {
     fault,
     struck: victims.map(({ id }) => id),
@@ -106,7 +106,7 @@ function rejoinOf(status: LocalStatus, { old_leader, term }: Failover): LocalSta
 export function leaderOf(status: LocalStatus): LocalStatusNode {
   const leader = status.nodes.find(({ id }) => id === status.leader);
   if (leader === undefined)
-    throw new LocalClusterError("cluster status shows no leader. Hint: check the sidecar logs.");
+    throw new Failure("demo_failed", "cluster status shows no leader. Hint: check the sidecar logs.");
   return leader;
 }
 

@@ -1,8 +1,9 @@
+import { Failure } from "../core/failure.js";
 import type { ClusterPaths } from "./cluster_dir.js";
 import type { LocalStatusNode } from "./cluster_status.js";
 import { isStillRunning, type ProcEntry, readEntry, sendSignal } from "./proc_files.js";
 import { isSidecar, listPostgres } from "./processes.js";
-import { LocalClusterError, until, wallMs } from "./waiting.js";
+import { until, wallMs } from "./waiting.js";
 
 /** `postmaster` kills PostgreSQL but not its sidecar. `node` kills both at once, like a host crash. */
 export type Fault = "postmaster" | "node";
@@ -69,7 +70,8 @@ function requirePostmaster(node: LocalStatusNode): ProcEntry {
   const postmasters = listPostgres(node.data_dir).filter(({ pid }) => pid === node.postmaster_pid);
   const [postmaster] = postmasters;
   if (postmaster !== undefined) return postmaster;
-  throw new LocalClusterError(
+  throw new Failure(
+    "demo_failed",
     `could not kill the postmaster of ${node.id}: reported PID ${node.postmaster_pid ?? "unknown"} is not a ` +
       `PostgreSQL process in ${node.data_dir}; no process was killed`,
   );
@@ -78,7 +80,8 @@ function requirePostmaster(node: LocalStatusNode): ProcEntry {
 function requireSidecar(paths: ClusterPaths, node: LocalStatusNode): ProcEntry {
   const entry = node.sidecar_pid === null ? null : readEntry(node.sidecar_pid);
   if (entry !== null && isSidecar(entry, paths)) return entry;
-  throw new LocalClusterError(
+  throw new Failure(
+    "demo_failed",
     `could not kill the sidecar of ${node.id}: reported PID ${node.sidecar_pid ?? "unknown"} is not a sidecar ` +
       `that uses ${paths.config}; no process was killed`,
   );

@@ -1,10 +1,11 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type pg from "pg";
+import { Failure } from "../core/failure.js";
 import { deadlineAfter } from "../platform/polling.js";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS, type Login } from "./client.js";
 import type { Ledger } from "./ledger.js";
 import { HOST, type NodePlan } from "./plan.js";
-import { LocalClusterError, until } from "./waiting.js";
+import { until } from "./waiting.js";
 
 /** All rows of one node's table, in heap order. */
 export interface NodeRows {
@@ -29,7 +30,7 @@ export async function readAllNodes(
   login: Login = {},
 ): Promise<readonly NodeRows[]> {
   const leader = nodes.find(({ id }) => id === leaderId);
-  if (leader === undefined) throw new LocalClusterError(`leader ${leaderId} is not a node of this cluster`);
+  if (leader === undefined) throw new Failure("demo_failed", `leader ${leaderId} is not a node of this cluster`);
   const end = await withClient({ ...login, ...leader }, async (client) => {
     const { rows } = await client.query<{ lsn: string }>("select pg_current_wal_flush_lsn()::text as lsn");
     return rows[0]?.lsn ?? "0/0";
@@ -77,7 +78,7 @@ async function connectWithRetry(node: NodePlan & Login): Promise<pg.Client> {
     } catch (error) {
       const { code, message } = error as Error & { readonly code?: string };
       if (!NOT_READY.includes(code ?? "") || deadline.hasPassed())
-        throw new LocalClusterError(`could not connect to ${node.id} on port ${node.pgPort}: ${message}`);
+        throw new Failure("demo_failed", `could not connect to ${node.id} on port ${node.pgPort}: ${message}`);
       await delay(POLL_INTERVAL_MS);
     }
   }

@@ -1,17 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
+import { Failure } from "../core/failure.js";
 import { deadlineAfter } from "../platform/polling.js";
-
-/** An operation on a local cluster failed. */
-export class LocalClusterError extends Error {
-  override readonly name = "LocalClusterError";
-
-  constructor(
-    message: string,
-    readonly code = "demo_failed",
-  ) {
-    super(message);
-  }
-}
 
 export interface WaitOptions {
   /**
@@ -40,7 +29,7 @@ export async function until<T>(
     if (result !== null && result !== undefined) return result;
     if (deadline.hasPassed()) {
       const what = typeof wait.what === "string" ? wait.what : wait.what();
-      throw new LocalClusterError(`timed out after ${Math.round(wait.deadlineMs / 1000)} s waiting for ${what}`);
+      throw new Failure("demo_failed", `timed out after ${Math.round(wait.deadlineMs / 1000)} s waiting for ${what}`);
     }
     await delay(wait.everyMs ?? POLL_INTERVAL_MS, undefined, { signal: wait.signal });
   }

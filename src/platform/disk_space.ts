@@ -1,4 +1,5 @@
 import { stat, statfs } from "node:fs/promises";
+import { Failure } from "../core/failure.js";
 import { formatMegabytes } from "./format.js";
 
 /** A clone can exceed PostgreSQL's estimate, because WAL is written and files grow during the copy. */
@@ -6,16 +7,6 @@ const SIZE_MARGIN_RATIO = 1.02;
 
 /** The disk space that must remain free after a clone. */
 export const KEEP_FREE_BYTES = 64 * 2 ** 20;
-
-/** Insufficient disk space. The message names a directory on the affected disk. */
-export class DiskSpaceError extends Error {
-  override readonly name = "DiskSpaceError";
-  readonly code = "ENOSPC";
-
-  constructor(directory: string, shortage: string) {
-    super(`not enough disk space in ${directory}: ${shortage}`);
-  }
-}
 
 /** Describes the shortage if `bytes` do not fit, otherwise returns null. Space reserved for root does not count. */
 export async function describeSpaceShortage(
@@ -36,7 +27,7 @@ export interface SpaceRequirement {
   readonly bytes: number;
 }
 
-/** Adds up the requirements of directories on the same device. @throws {DiskSpaceError} */
+/** Adds up the requirements of directories on the same device. @throws Failure `ENOSPC` */
 export async function checkDiskSpace(needed: readonly SpaceRequirement[], keepFreeBytes: number): Promise<void> {
   const disks = new Map<number, { readonly directory: string; bytes: number }>();
   for (const { directory, bytes } of needed) {
@@ -47,6 +38,6 @@ export async function checkDiskSpace(needed: readonly SpaceRequirement[], keepFr
   }
   for (const { directory, bytes } of disks.values()) {
     const shortage = await describeSpaceShortage(directory, bytes, keepFreeBytes);
-    if (shortage !== null) throw new DiskSpaceError(directory, shortage);
+    if (shortage !== null) throw new Failure("ENOSPC", `not enough disk space in ${directory}: ${shortage}`);
   }
 }

@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { constants } from "node:fs";
 import { open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
-import { HintedError } from "./errors.js";
+import { Failure } from "../core/failure.js";
 import type { OsUser } from "./process/os_user.js";
 import { encodeVerbatim } from "./user_text.js";
 
@@ -54,7 +54,7 @@ export async function writeFileDurably({ path, content, user, sync = "directory"
     await Promise.all([rename(temporary, path), handle.close()]);
   } catch (cause) {
     await rm(temporary, { force: true });
-    throw new HintedError(`could not write file ${path}`, {
+    throw new Failure("FILE_NOT_WRITTEN", `could not write file ${path}`, {
       hint: "check the free disk space and the owner of the directory",
       cause,
     });

@@ -1,7 +1,8 @@
 /** Distinguishes slow work from hung work: design/server.md#progress-of-long-operations */
+
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { ChildProcess } from "node:child_process";
-import { CodedError } from "./errors.js";
+import { Failure } from "../core/failure.js";
 import { Periodic } from "./periodic.js";
 import type { Deadline } from "./polling.js";
 import { listDescendants, readUsage, type Usage } from "./process/proc_table.js";
@@ -144,7 +145,7 @@ export async function watchProgress<T>(
 }
 
 function workStalled(limitMs: number): Error {
-  return new CodedError("work_stalled", `no progress for ${limitMs / 1000} s`);
+  return new Failure("work_stalled", `no progress for ${limitMs / 1000} s`);
 }
 
 function withDescendants(children: ReadonlySet<ChildProcess>): readonly number[] {

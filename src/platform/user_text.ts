@@ -2,12 +2,13 @@
  * Decodes the files that users write. Node.js would replace each invalid byte silently, and so change a password or the
  * rows that a statement matches.
  */
+
 import { isUtf8 } from "node:buffer";
 import { readFile } from "node:fs/promises";
-import { CodedError } from "./errors.js";
+import { Failure } from "../core/failure.js";
 
 /** Never quotes the file, which may be a secret. */
-export class InvalidEncoding extends CodedError {
+export class InvalidEncoding extends Failure {
   constructor(
     readonly line: number,
     path?: string,

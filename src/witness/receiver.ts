@@ -1,5 +1,7 @@
 /** Streams WAL from a leader to the witness until replication is stopped. */
+
 import { setTimeout as delay } from "node:timers/promises";
+import { type Failure, isFailure } from "../core/failure.js";
 import { followerName } from "../core/quorum/sync_standby_names.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
 import { type Lsn, maxLsn } from "../core/wal/lsn.js";
@@ -9,7 +11,7 @@ import { ownSlot, slotName } from "../postgres/replication/slots.js";
 import { connectToLeader, queryReplicationRow } from "../postgres/wal_stream/leader_client.js";
 import { streamWal, WAL_REMOVED } from "../postgres/wal_stream/stream.js";
 import type { WitnessOptions } from "./options.js";
-import { type WalStore, WalWriteError } from "./wal_store.js";
+import type { WalStore } from "./wal_store.js";
 
 const RECONNECT_DELAY_MS = 100;
 
@@ -60,7 +62,7 @@ export class Receiver {
     if (!this.isEncrypted && this.options.addressOf(this.leader)?.tls !== undefined) this.connection.abort();
   }
 
-  private reportWriteFailure(failed: WalWriteError | null): void {
+  private reportWriteFailure(failed: Failure | null): void {
     if (failed === null && this.writeFailedAt === null) return;
     const { flushedTo, dir } = this.wal;
     this.writeFailedAt = failed === null ? null : maxLsn(flushedTo, this.writeFailedAt ?? flushedTo);
@@ -82,7 +84,7 @@ export class Receiver {
       this.isStreaming = false;
       if (this.connection.signal.aborted) continue;
       this.wasWalRemoved = hasCode(failed, WAL_REMOVED);
-      this.reportWriteFailure(failed instanceof WalWriteError ? failed : null);
+      this.reportWriteFailure(isFailure(failed, "WAL_NOT_STORED") ? failed : null);
       const reason = failed === null ? "" : errorMessage(failed);
       if (reason !== lastLogged && reason !== "")
         this.options.warn(

@@ -3,6 +3,7 @@
  * leader's WAL end.
  */
 
+import { isFailure } from "../core/failure.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
 import type { History } from "../core/wal/history.js";
 import { formatLsn, type Lsn, maxLsn, parseLsn } from "../core/wal/lsn.js";
@@ -13,7 +14,7 @@ import { ownSlot, slotName } from "../postgres/replication/slots.js";
 import { connectToLeader, queryReplicationRow } from "../postgres/wal_stream/leader_client.js";
 import { streamWal, WAL_REMOVED } from "../postgres/wal_stream/stream.js";
 import type { WitnessOptions } from "./options.js";
-import { WalStore, WalWriteError } from "./wal_store.js";
+import { WalStore } from "./wal_store.js";
 
 /** A leader of an older version never writes the ruleset message. */
 const RULESET_TIMEOUT_MS = 30_000;
@@ -42,7 +43,7 @@ export async function cloneWal(options: WalCloneOptions): Promise<WalStore> {
       await wal.close();
       // Try a later start LSN if the leader no longer has the WAL that the slowest data node needs, or it does not fit
       // on this disk.
-      const isTooLong = error instanceof WalWriteError && from !== leaderInfo.startLsns.at(-1);
+      const isTooLong = isFailure(error, "WAL_NOT_STORED") && from !== leaderInfo.startLsns.at(-1);
       if (!isTooLong && !hasCode(error, WAL_REMOVED)) throw error;
     }
   }

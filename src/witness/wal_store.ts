@@ -3,10 +3,11 @@
 import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import * as z from "zod";
+import { Failure } from "../core/failure.js";
 import type { History } from "../core/wal/history.js";
 import { formatLsn, type Lsn } from "../core/wal/lsn.js";
 import type { Position, Term } from "../core/wal/position.js";
-import { CodedError, errorMessage, hasCode } from "../platform/errors.js";
+import { hasCode, wrapError } from "../platform/errors.js";
 import { listDirectory } from "../platform/exists.js";
 import { readJsonFile, writeJsonFile } from "../platform/json_file.js";
 import { Mutex } from "../platform/mutex.js";
@@ -48,13 +49,6 @@ export interface WalStoreOrigin {
   readonly history: History;
   /** Those in effect at `from`. By default, they are awaited in the WAL. */
   readonly rulesets?: StoredRulesets;
-}
-
-/** Received WAL could not be written to disk. */
-export class WalWriteError extends Error {
-  constructor(cause: unknown) {
-    super(errorMessage(cause), { cause });
-  }
 }
 
 /** Whether `WalStore.open` failed because of the stored contents, rather than permissions or a lack of resources. */
@@ -111,10 +105,10 @@ export class WalStore {
   static async open(dir: string, user: OsUser): Promise<WalStore | null> {
     const path = join(dir, METADATA_FILE);
     const file = await readJsonFile(path, METADATA_SCHEMA);
-    if (file.kind === "damaged") throw new CodedError("wal_damaged", `could not read ${path}: ${file.reason}`);
+    if (file.kind === "damaged") throw new Failure("wal_damaged", `could not read ${path}: ${file.reason}`);
     if (file.kind === "missing") {
       if (!(await listDirectory(dir)).some((name) => /^[0-9A-F]{24}$/.test(name))) return null;
-      throw new CodedError("wal_missing", `${path} is missing`);
+      throw new Failure("wal_missing", `${path} is missing`);
     }
     const wal = new WalStore(dir, user, file.value);
     await wal.findEnd();
@@ -198,7 +192,7 @@ export class WalStore {
     } catch (cause) {
       // The same bytes will be sent again. Until then, the rulesets must match the position.
       this.rules = before;
-      throw new WalWriteError(cause);
+      throw wrapError("WAL_NOT_STORED", "", cause);
     }
     if (!isWal) {
       this.rules = before;
@@ -219,7 +213,7 @@ export class WalStore {
       await this.files.branch(history.ancestors.at(-1)?.timeline ?? history.timeline, history.timeline, startLsn);
       await this.updateMetadata(historyToMetadata(history));
     } catch (cause) {
-      throw new WalWriteError(cause);
+      throw wrapError("WAL_NOT_STORED", "", cause);
     }
     this.resetTo(startLsn);
   }
@@ -293,7 +287,7 @@ export class WalStore {
       for (const segment of read) {
         // Each segment is complete before the next one is created.
         if (!(await this.readThrough(segment, part)) && segment !== read.at(-1))
-          throw new CodedError(
+          throw new Failure(
             "wal_damaged",
             `WAL is corrupt in the segment that starts at ${formatLsn(this.files.startOf(segment))}`,
           );
@@ -309,7 +303,7 @@ export class WalStore {
     }
     // A witness that has lost acknowledged WAL could vote for a node that is missing commits.
     if (this.end === null || this.end < BigInt(this.metadata.rules.at))
-      throw new CodedError(
+      throw new Failure(
         "wal_missing",
         "WAL segment files are missing or corrupt, so the witness may have lost acknowledged commits",
       );

@@ -5,7 +5,7 @@ import { lineOf, parse } from "./syntax_tree.js";
 
 const SEARCHES =
   /(\.(split|includes|indexOf|lastIndexOf|startsWith|endsWith|search|match|matchAll|replace|replaceAll)|^RegExp)$/;
-const HAS_HINT_FIELD = /^(HintedError|CodedError|RepositoryError|NoBinaries|wrapError)$/;
+const HAS_HINT_FIELD = /^(Failure|CodedError|NoBinaries|wrapError)$/;
 const LABEL = /\bHint\b/;
 
 const DECODER = "src/core/hints.ts";

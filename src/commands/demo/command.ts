@@ -2,12 +2,12 @@ import { type Command, InvalidArgumentError, Option } from "commander";
 import { CommandFailed, EXIT, RejectedWord } from "../../admin_client/errors.js";
 import type { CliContext } from "../../cli/context.js";
 import { printResult } from "../../cli/output/render.js";
+import { hasPublicCode } from "../../core/failure.js";
 import type { Policy } from "../../core/ruleset/policy.js";
 import { destroyLocalCluster } from "../../local_cluster/cleanup.js";
 import { findClusterDir } from "../../local_cluster/cluster_dir.js";
 import { FAULTS } from "../../local_cluster/fault.js";
 import { hasZones, parsePolicy } from "../../local_cluster/plan.js";
-import { LocalClusterError } from "../../local_cluster/waiting.js";
 import { REGION_OPTIONS } from "./regions.js";
 import { type DemoOptions, runDemo } from "./run_demo.js";
 
@@ -98,7 +98,7 @@ async function stopDemo(
       "missing --dir. Hint: specify the directory that `quorate demo --keep` printed.",
     );
   const demoDir = await findClusterDir(options.dir).catch((error: unknown) => {
-    throw error instanceof LocalClusterError ? new CommandFailed(EXIT.failed, error.code, error.message) : error;
+    throw hasPublicCode(error) ? new CommandFailed(EXIT.failed, error.code, error.message) : error;
   });
   const left = await destroyLocalCluster(demoDir);
   const json = { schema: "quorate.demo-stop/1", dir: demoDir.dir, left_behind: left };

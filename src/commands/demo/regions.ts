@@ -1,11 +1,12 @@
 import { dirname, join } from "node:path";
+import { Failure } from "../../core/failure.js";
 import type { Policy } from "../../core/ruleset/policy.js";
 import type { LocalCluster } from "../../local_cluster/cluster.js";
 import { isHealthy } from "../../local_cluster/cluster_status.js";
 import { leaderOf, rounded } from "../../local_cluster/failover.js";
 import type { ClusterPlan, NodePlan } from "../../local_cluster/plan.js";
 import { quorateCommand } from "../../local_cluster/sidecars.js";
-import { LocalClusterError, wallMs } from "../../local_cluster/waiting.js";
+import { wallMs } from "../../local_cluster/waiting.js";
 import type { Writer } from "../../local_cluster/writer.js";
 import { errorMessage } from "../../platform/errors.js";
 import { abortAfter } from "../../platform/polling.js";
@@ -58,7 +59,7 @@ export async function switchBack(cluster: LocalCluster, writer: Writer, signal: 
     writer.gapSince(wallMs(), limited),
     programOutput(process.execPath, args, { signal: limited }),
   ]).catch((error: unknown) => {
-    throw new LocalClusterError(`could not switch back to region ${HOME_REGION}: ${errorMessage(error)}`);
+    throw new Failure("demo_failed", `could not switch back to region ${HOME_REGION}: ${errorMessage(error)}`);
   });
   const status = await cluster.untilStatus(
     `a leader in region ${HOME_REGION}`,

@@ -1,13 +1,13 @@
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { invocationCommand } from "../../admin_client/context.js";
-import { CommandFailed, EXIT, errorCodeOf } from "../../admin_client/errors.js";
+import { CommandFailed, EXIT } from "../../admin_client/errors.js";
 import type { CliContext } from "../../cli/context.js";
 import { writeJson } from "../../cli/output/render.js";
 import { paintFor } from "../../cli/output/terminal.js";
+import { errorCodeOf, isFailure } from "../../core/failure.js";
 import type { Policy } from "../../core/ruleset/policy.js";
 import { destroyLocalCluster } from "../../local_cluster/cleanup.js";
-import { ConfigRefused } from "../../local_cluster/cluster.js";
 import { type ClusterPaths, createClusterDir } from "../../local_cluster/cluster_dir.js";
 import type { AnyFault } from "../../local_cluster/fault.js";
 import { freePorts } from "../../local_cluster/free_ports.js";
@@ -83,10 +83,11 @@ async function runIn(demoDir: ClusterPaths, run: Run): Promise<void> {
     failure = error;
   }
   // With --keep, a failed demo is also kept for inspection. With an invalid configuration, nothing was started.
-  const kept = options.keep && !signal.aborted && !(failure instanceof ConfigRefused);
+  const kept = options.keep && !signal.aborted && !isFailure(failure, "CONFIG_REFUSED");
   const left = kept ? [] : await cleanUp(demoDir, progress);
   if (signal.aborted) return interrupted(context, left);
-  if (failure instanceof ConfigRefused) throw new CommandFailed(EXIT.configuration, "invalid_config", failure.message);
+  if (isFailure(failure, "CONFIG_REFUSED"))
+    throw new CommandFailed(EXIT.configuration, "invalid_config", failure.message);
   if (report === null) throw failure;
   const final: DemoReport = {
     ...report,

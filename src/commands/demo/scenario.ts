@@ -1,4 +1,5 @@
 import type * as z from "zod";
+import { Failure } from "../../core/failure.js";
 import type { demoShape } from "../../json_output/schemas.js";
 import { LocalCluster } from "../../local_cluster/cluster.js";
 import type { ClusterPaths } from "../../local_cluster/cluster_dir.js";
@@ -9,7 +10,7 @@ import { Ledger } from "../../local_cluster/ledger.js";
 import { type ClusterPlan, dataNodes, HOST, startingText } from "../../local_cluster/plan.js";
 import { readSelectedPostgres } from "../../local_cluster/sidecars.js";
 import { createTable, isClean, readAllNodes, verifyRows } from "../../local_cluster/verify.js";
-import { LocalClusterError, pause } from "../../local_cluster/waiting.js";
+import { pause } from "../../local_cluster/waiting.js";
 import { CLIENTS, Writer } from "../../local_cluster/writer.js";
 import { formatCount, formatElapsed, type Progress } from "./progress.js";
 import { describeRegions, HOME_REGION, switchBack } from "./regions.js";
@@ -99,7 +100,7 @@ async function bootstrap(
   if (zones.length > 0) progress.detail(`${zones.join(", ")}; a commit is acknowledged once two zones have flushed it`);
   if (fault === "region") progress.detail(describeRegions(plan.nodes));
   const leader = plan.nodes.find(({ id }) => id === status.leader);
-  if (leader === undefined) throw new LocalClusterError(`leader ${status.leader} is not a node of this demo`);
+  if (leader === undefined) throw new Failure("demo_failed", `leader ${status.leader} is not a node of this demo`);
   await createTable(leader);
 }
 
@@ -117,7 +118,7 @@ async function underLoad(
   try {
     await pause(WRITE_BEFORE_MS, signal);
     const { acked } = ledger.counts();
-    if (acked === 0) throw new LocalClusterError(`no write was acknowledged within ${WRITE_BEFORE_MS} ms`);
+    if (acked === 0) throw new Failure("demo_failed", `no write was acknowledged within ${WRITE_BEFORE_MS} ms`);
     progress.step(`${formatCount(acked)} rows acknowledged so far`);
     await work(writer);
     await writer.stop();

@@ -8,6 +8,7 @@ import type { ClusterConfig, NodeConfig, PostgresConfig } from "../../config/clu
 import { hasCommitGuard } from "../../config/cluster_config.js";
 import { isLoopback } from "../../config/hosts.js";
 import { ruleDigestsOf } from "../../config/rule_digests.js";
+import { Failure } from "../../core/failure.js";
 import { REWIND_FROM_BYTES } from "../../core/limits.js";
 import { lookUp } from "../../core/lookup.js";
 import type { SettingsVersion } from "../../core/messages/cluster_settings.js";
@@ -36,7 +37,6 @@ import type { ReplicationTls } from "../../sidecar/node/replication_tls/replicat
 import { postgresReserve } from "../../sidecar/node/reserves.js";
 import type { DataNodeContext, NodeContext } from "../../sidecar/node/service.js";
 import { buildStartOptions } from "../../sidecar/node/start_options.js";
-import { StartRefused } from "../../sidecar/node/state.js";
 import { Walsender } from "../../witness/walsender.js";
 
 /** What the adapter for PostgreSQL or for a witness needs in addition to a service's context. */
@@ -241,6 +241,9 @@ export function rewindFromBytes(): number {
   const text = process.env.QUORATE_REWIND_FROM_MB;
   if (text === undefined || text === "") return REWIND_FROM_BYTES;
   if (!/^\d{1,9}$/.test(text))
-    throw new StartRefused(`invalid value for QUORATE_REWIND_FROM_MB: "${text}" is not a whole number of megabytes`);
+    throw new Failure(
+      "start_refused",
+      `invalid value for QUORATE_REWIND_FROM_MB: "${text}" is not a whole number of megabytes`,
+    );
   return Number(text) * 2 ** 20;
 }

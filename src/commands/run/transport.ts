@@ -6,6 +6,7 @@
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { isLoopback } from "../../config/hosts.js";
 import { releaseKeyPaths } from "../../config/release_key_paths.js";
+import { Failure } from "../../core/failure.js";
 import type { ReloadRequest, ReloadResult } from "../../core/messages/admin_requests.js";
 import type { Event } from "../../core/messages/events.js";
 import type { Problem } from "../../core/messages/postgres_facts.js";
@@ -24,11 +25,10 @@ import { DISK_TLS_FILES, type TlsFiles } from "../../platform/tls/files.js";
 import { membershipOf } from "../../sidecar/node/membership_of.js";
 import type { OpenPorts } from "../../sidecar/node/privileges/privileged_ports.js";
 import type { NodeContext } from "../../sidecar/node/service.js";
-import { StartRefused } from "../../sidecar/node/state.js";
 import { mayLoseUnloggedRows } from "../../sidecar/node/unlogged_rows.js";
 import type { NodeServices } from "./services.js";
 
-/** @throws StartRefused if a file is missing or the peers would reject its content. */
+/** @throws Failure if a file is missing or the peers would reject its content. */
 export async function openCertificates(
   config: ClusterConfig,
   node: NodeConfig,
@@ -47,7 +47,7 @@ export async function openCertificates(
     duty: duties?.add("certificates"),
   });
   if (opened.kind === "opened") return opened.source;
-  throw new StartRefused(opened.problems.map(({ file, message }) => `tls.${file}: ${message}`).join("\n"));
+  throw new Failure("start_refused", opened.problems.map(({ file, message }) => `tls.${file}: ${message}`).join("\n"));
 }
 
 export interface NodeTransportOptions extends NodeContext {

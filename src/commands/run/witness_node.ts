@@ -3,13 +3,13 @@
 import { join } from "node:path";
 import type { NodeConfig } from "../../config/cluster_config.js";
 import { isLoopback } from "../../config/hosts.js";
+import { Failure } from "../../core/failure.js";
 import { ownSlotRelocation } from "../../core/view/slot_owners.js";
 import { lowestDataNodeLsn, streamingDataNodeLsns, unarchivedLsn } from "../../core/view/witness_retention.js";
 import { walOfWitness } from "../../features/quorum_loss/service.js";
 import { errorMessage, hasCode } from "../../platform/errors.js";
 import { Periodic } from "../../platform/periodic.js";
 import type { LocalNode } from "../../sidecar/node/local_node.js";
-import { StartRefused } from "../../sidecar/node/state.js";
 import { Witness } from "../../witness/witness.js";
 import { type AdapterContext, peerAddressResolver } from "./postgres.js";
 
@@ -79,19 +79,22 @@ export async function createWitnessNode(context: AdapterContext) {
 function openWitness(witness: Witness, node: NodeConfig) {
   return witness.inspect().catch((error: unknown) => {
     if (hasCode(error, "EADDRINUSE"))
-      throw new StartRefused(
+      throw new Failure(
+        "start_refused",
         `postgres.port: the witness could not listen on port ${node.postgres.port} for connections from ` +
           "candidates, which fetch its WAL in a leader election: the port is already in use. Hint: set another " +
           `postgres.port for ${node.id}.`,
       );
     if (hasCode(error, "EACCES", "EADDRNOTAVAIL") && (error as NodeJS.ErrnoException).syscall === "listen")
-      throw new StartRefused(
+      throw new Failure(
+        "start_refused",
         `postgres.port: the witness could not listen on port ${node.postgres.port} for connections from ` +
           `candidates, which fetch its WAL in a leader election: ${errorMessage(error)}. Hint: set another ` +
           `postgres.port or host for ${node.id}.`,
       );
     const log = join(node.data_dir, "wal");
-    throw new StartRefused(
+    throw new Failure(
+      "start_refused",
       `could not open the witness WAL in ${log}: ${errorMessage(error)}. Hint: fix the error, and keep these ` +
         "files: they may have the only copy of acknowledged commits.",
     );

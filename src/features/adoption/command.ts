@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { CONFIG_OPTION_HELP, requireNode } from "../../admin_client/configuration/lookup.js";
-import { CommandFailed, EXIT, errorCodeOf } from "../../admin_client/errors.js";
+import { CommandFailed, EXIT } from "../../admin_client/errors.js";
 import { DEFAULT_REASON } from "../../admin_client/sidecars/requests.js";
 import { invalidConninfo, PASSFILE_LINE, warnAboutPassword } from "../../cli/arguments/client_login.js";
 import {
@@ -14,7 +14,8 @@ import { requireDuration } from "../../cli/arguments/values.js";
 import type { CliContext } from "../../cli/context.js";
 import { printText, reportOutcome, runOperation } from "../../cli/operation.js";
 import { printResult } from "../../cli/output/render.js";
-import { ConninfoError, isConninfo, parseConninfo, splitServers } from "../../postgres/session/conninfo.js";
+import { errorCodeOf, Failure, isFailure } from "../../core/failure.js";
+import { INVALID_CONNINFO, isConninfo, parseConninfo, splitServers } from "../../postgres/session/conninfo.js";
 import { fetchSilences } from "../silences/command.js";
 import { renderSilences } from "../silences/text.js";
 import { adopt } from "./command/adopt.js";
@@ -124,7 +125,7 @@ async function plan(context: CliContext, source: string, { output, patroni = [] 
   // Given a data directory, a root process then switches permanently to its owner.
   const { planAdoption } = await import("./command/plan_adoption.js");
   const config = await planAdoption(source, patroni, context.originalEnv).catch((error: Error) => {
-    if (error instanceof ConninfoError) throw invalidConninfo("--plan", error);
+    if (isFailure(error, INVALID_CONNINFO)) throw invalidConninfo("--plan", error);
     throw new CommandFailed(EXIT.failed, errorCodeOf(error, "inspection_failed"), error.message);
   });
   printResult(context, { output }, { schema: "quorate.adopt_plan/1", config }, () => config.trimEnd());
@@ -221,10 +222,9 @@ function requireConninfo({ standby }: LeaveOptions): void {
   try {
     // In `--standby n2`, the node name is taken for the connection string.
     if (!isConninfo(standby))
-      throw new ConninfoError(
-        "expected a connection string such as 'host=10.0.0.1 user=standby'",
-        "put a node name before --standby",
-      );
+      throw new Failure(INVALID_CONNINFO, "expected a connection string such as 'host=10.0.0.1 user=standby'", {
+        hint: "put a node name before --standby",
+      });
     splitServers(parseConninfo(standby));
   } catch (error) {
     throw invalidConninfo("--standby", error);

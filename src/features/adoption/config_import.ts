@@ -7,7 +7,8 @@ import { collect } from "../../cli/arguments/values.js";
 import type { CliContext } from "../../cli/context.js";
 import { renderFields, writeJson } from "../../cli/output/render.js";
 import { loadConfig } from "../../config/load.js";
-import { CodedError, hasCode } from "../../platform/errors.js";
+import { Failure, hasPublicCode } from "../../core/failure.js";
+import { hasCode } from "../../platform/errors.js";
 import type { ConfigImportJson } from "./schema.js";
 
 const EXAMPLES = `
@@ -48,7 +49,7 @@ export function addConfigImport(config: Command, context: CliContext): void {
     .addHelpText("after", EXAMPLES)
     .action(async (paths: readonly string[], options: ImportOptions) => {
       const json = await translate(paths, options, context).catch((error: unknown) => {
-        throw error instanceof CodedError ? new CommandFailed(EXIT.configuration, error.code, error.message) : error;
+        throw hasPublicCode(error) ? new CommandFailed(EXIT.configuration, error.code, error.message) : error;
       });
       if (json.written !== null) await writeNewFile(json.written, json.config);
       if (options.output === "json") return writeJson(context.stdout, json);
@@ -106,10 +107,10 @@ async function requireValid(text: string, isComplete: boolean): Promise<void> {
   const problems = loaded.kind === "loaded" ? [] : loaded.problems.filter(({ path }) => isComplete || path !== "nodes");
   if (problems.length === 0) return;
   const lines = problems.map(({ path, message }) => `  ${path}: ${message}`);
-  throw new CodedError(
+  throw new Failure(
     "invalid_config",
     ["could not import: the resulting configuration is invalid.", ...lines].join("\n"),
-    { hint: "correct the arguments, or a copy of the Patroni file", hintOnOwnLine: true },
+    { hint: "correct the arguments, or a copy of the Patroni file", layout: "own_line" },
   );
 }
 

@@ -2,12 +2,13 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { membersOf } from "../../config/cluster_config.js";
+import { errorCodeOf, Failure } from "../../core/failure.js";
 import type { AdoptionBlocker } from "../../core/messages/unmanaged.js";
 import { findClusterBlockers, primaryCannotLead } from "../../core/operations/adopt.js";
 import type { Durable } from "../../core/state/durable.js";
 import { unmanagedNodes, unmanagedPostgresOf } from "../../core/view/adoption.js";
 import { parseLsn } from "../../core/wal/lsn.js";
-import { CodedError, errorMessage } from "../../platform/errors.js";
+import { errorMessage } from "../../platform/errors.js";
 import { Mutex } from "../../platform/mutex.js";
 import { Periodic } from "../../platform/periodic.js";
 import { type Deadline, deadlineAfter, pollUntil } from "../../platform/polling.js";
@@ -15,7 +16,6 @@ import { hasData } from "../../postgres/data_directory/data_dir.js";
 import { keptPath } from "../../postgres/data_replacement/kept_data.js";
 import { setDataAside } from "../../postgres/data_replacement/set_aside.js";
 import { killPrivateServer } from "../../postgres/private_server/launch.js";
-import { codeOf } from "../../sidecar/node/jobs.js";
 import type { ShutdownMode } from "../../sidecar/node/local_node.js";
 import { type DataNodeContext, handleRpc, type Service } from "../../sidecar/node/service.js";
 import { type CopyJson, SOURCE_RPC, type Source, type SourceRequest } from "./schema.js";
@@ -115,7 +115,7 @@ export class SourceService implements Service {
       this.failure = null;
     } catch (cause) {
       if (signal.aborted) return;
-      const error = { code: codeOf(cause, "copy_failed"), message: errorMessage(cause) };
+      const error = { code: errorCodeOf(cause, "copy_failed"), message: errorMessage(cause) };
       const { count = 0, retention = deadlineAfter(RETENTION_MS) } = this.failure ?? {};
       this.failure = { error, count: count + 1, retention };
       if (this.progress.phase === "cloning" || retention.hasPassed()) await releaseWal();
@@ -164,7 +164,7 @@ export class SourceService implements Service {
     const result = await this.requests.run(() =>
       this.execute(request)
         .catch((error) =>
-          refuse(codeOf(error, "check_failed"), errorMessage(error), "fix the error, and repeat the command"),
+          refuse(errorCodeOf(error, "check_failed"), errorMessage(error), "fix the error, and repeat the command"),
         )
         .finally(() => this.stopped.signal.aborted || this.passes.start()),
     );
@@ -227,7 +227,7 @@ export class SourceService implements Service {
   private async findPrimary(source: Source) {
     const { dataDir, programs } = this.context.environment;
     if (this.copy.record === null && (await hasData(dataDir)))
-      throw new CodedError("data_dir_not_empty", `${dataDir} contains other data, which must be moved aside`);
+      throw new Failure("data_dir_not_empty", `${dataDir} contains other data, which must be moved aside`);
     const primary = await findPrimary(source, this.copy.record?.system);
     await programs.select(primary.major);
     return primary;
@@ -251,7 +251,7 @@ export class SourceService implements Service {
     await this.sidecar.inspect();
     if (!this.isAdopted) return;
     if (before !== null) await this.copy.store(before);
-    throw new CodedError("cluster_exists", "the cutover has already begun");
+    throw new Failure("cluster_exists", "the cutover has already begun");
   }
 
   /** The copy is kept, since the source may have been lost in the meantime. */

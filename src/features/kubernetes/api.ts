@@ -4,7 +4,8 @@ import { readFile } from "node:fs/promises";
 import type { IncomingMessage } from "node:http";
 import { Agent, request } from "node:https";
 import { join } from "node:path";
-import { CodedError, connectionErrorMessage, errorMessage } from "../../platform/errors.js";
+import { Failure } from "../../core/failure.js";
+import { connectionErrorMessage, errorMessage } from "../../platform/errors.js";
 
 const SERVICE_ACCOUNT_DIR = "/var/run/secrets/kubernetes.io/serviceaccount";
 const DEFAULT_TIMEOUT_MS = 5_000;
@@ -130,19 +131,19 @@ export class KubernetesApi {
 
   /**
    * Reads only local files, and never waits for the API server.
-   * @throws CodedError `not_in_pod` or `no_service_account`.
+   * @throws Failure `not_in_pod` or `no_service_account`.
    */
   static async inPod(env: NodeJS.ProcessEnv = process.env): Promise<KubernetesApi> {
     const host = env.KUBERNETES_SERVICE_HOST?.replace(/^\[(.*)\]$/, "$1");
     if (!host)
-      throw new CodedError(
+      throw new Failure(
         "not_in_pod",
         "could not find the Kubernetes API server: KUBERNETES_SERVICE_HOST is not set, so this process is not " +
           "running in a pod.",
       );
     const accountDir = env.QUORATE_SERVICE_ACCOUNT_DIR || SERVICE_ACCOUNT_DIR;
     const namespace = await readFile(join(accountDir, "namespace"), "utf8").catch((error: unknown) => {
-      throw new CodedError("no_service_account", `could not read the pod's service account: ${errorMessage(error)}`, {
+      throw new Failure("no_service_account", `could not read the pod's service account: ${errorMessage(error)}`, {
         hint: "set automountServiceAccountToken: true in the pod's specification",
       });
     });

@@ -1,11 +1,12 @@
 import { type Command, Option } from "commander";
 import { writeLines } from "../../admin_client/context.js";
-import { CommandFailed, EXIT, errorCodeOf } from "../../admin_client/errors.js";
+import { CommandFailed, EXIT } from "../../admin_client/errors.js";
 import { addOutputOption, type OutputFormat } from "../../cli/arguments/options.js";
 import { parseCertificateDays, parseDurationOption, requireDuration } from "../../cli/arguments/values.js";
 import type { CliContext } from "../../cli/context.js";
 import { printResult } from "../../cli/output/render.js";
 import { DETECT_DEFAULT_MS } from "../../config/derive.js";
+import { errorCodeOf } from "../../core/failure.js";
 import { errorMessage } from "../../platform/errors.js";
 import { CERTIFICATE_DAYS } from "../installation/layout.js";
 import { KubernetesApi } from "./api.js";

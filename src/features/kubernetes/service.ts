@@ -1,6 +1,7 @@
 /** Wires up the Kubernetes adapter, and derives its input from the core's state. */
 
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import { Failure } from "../../core/failure.js";
 import type { ReloadRequest, ReloadResult } from "../../core/messages/admin_requests.js";
 import { isProblemCode } from "../../core/messages/status_codes.js";
 import type { Durable } from "../../core/state/durable.js";
@@ -12,7 +13,6 @@ import type { Loop } from "../../sidecar/event_loop/loop.js";
 import type { ProblemRegistry } from "../../sidecar/event_loop/problem_registry.js";
 import type { StatusSource } from "../../sidecar/http/view.js";
 import type { NodeEnvironment } from "../../sidecar/node/environment.js";
-import { StartRefused } from "../../sidecar/node/state.js";
 import { KubernetesApi } from "./api.js";
 import { hasRole, nodeStateOf, roleOf } from "./decide/roles.js";
 import { KubernetesAdapter } from "./service/adapter.js";
@@ -46,7 +46,7 @@ export async function openKubernetes(parts: Parts): Promise<KubernetesNode | nul
   const { config, node, log } = parts;
   if (config.kubernetes === undefined) return null;
   const api = await KubernetesApi.inPod().catch((error: CodedError) => {
-    throw new StartRefused(`${error.message} Outside Kubernetes, remove the section \`kubernetes\`.`, error.code);
+    throw new Failure(error.code, `${error.message} Outside Kubernetes, remove the section \`kubernetes\`.`);
   });
   return new KubernetesNode(parts, { api, objects: config.kubernetes, config, node, logger: log.logger });
 }

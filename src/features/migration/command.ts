@@ -1,9 +1,10 @@
 import { type Command, Option } from "commander";
-import { CommandFailed, EXIT, errorCodeOf } from "../../admin_client/errors.js";
+import { CommandFailed, EXIT } from "../../admin_client/errors.js";
 import { LOGIN_VARIABLES, restoreClientSettings, warnAboutPassword } from "../../cli/arguments/client_login.js";
 import { addCommonOptions } from "../../cli/arguments/options.js";
 import { collect } from "../../cli/arguments/values.js";
 import type { CliContext } from "../../cli/context.js";
+import { errorCodeOf } from "../../core/failure.js";
 import { runCheck, runCutover, runFinish, runSourceLost, runStart, runStatus } from "./command/actions.js";
 import { type Action, type MigrationCommandOptions, reportingWaits } from "./command/invocation.js";
 import { runVerify } from "./command/verify.js";

@@ -4,11 +4,12 @@
  * The leader's role manager applies them and `Follow` distributes them, as for a changed password file. This service
  * reports success only once a quorum has flushed the change and the members have stored the passwords.
  */
+import { Failure, hasPublicCode } from "../../core/failure.js";
 import { PASSWORD_NOT_KNOWN } from "../../core/messages/unmanaged.js";
 import type { Credentials } from "../../core/ports.js";
 import { followersOf } from "../../core/ruleset/members.js";
 import { parseLsn } from "../../core/wal/lsn.js";
-import { CodedError, errorMessage } from "../../platform/errors.js";
+import { errorMessage } from "../../platform/errors.js";
 import { deadlineAfter, pollUntil } from "../../platform/polling.js";
 import type { Instance } from "../../postgres/server/instance.js";
 import { passwordMatches } from "../../postgres/session/scram_verifier.js";
@@ -61,7 +62,7 @@ export class PasswordService implements Service {
     try {
       return await this.change(request);
     } catch (error) {
-      if (!(error instanceof CodedError)) throw error;
+      if (!hasPublicCode(error)) throw error;
       return { kind: "refused", code: error.code, message: error.message };
     } finally {
       this.isChanging = false;
@@ -77,14 +78,14 @@ export class PasswordService implements Service {
     );
   }
 
-  /** @throws CodedError if nothing was changed. */
+  /** @throws Failure if nothing was changed. */
   private async change(request: PasswordChange): Promise<PasswordsResponse> {
     const { instance, current, term } = this.requireLeading();
     const { passwords, ...plan } =
       request.kind === "rotate" ? this.planRotation(request.role, current) : await this.planAccept(request, instance);
     const absent = await this.membersWithout(current);
     if (absent.length > 0 && !request.force)
-      throw new CodedError("node_unconfirmed", `could not confirm that ${absent.join(", ")} would receive the change`, {
+      throw new Failure("node_unconfirmed", `could not confirm that ${absent.join(", ")} would receive the change`, {
         hint:
           "start or upgrade the sidecar there, or remove the node. With --force, a node that is elected before it has " +
           "followed this leader restores the previous replication password",
@@ -110,7 +111,7 @@ export class PasswordService implements Service {
     const leading = volatile?.postgres.clientAccess === "open" ? volatile.leading : null;
     if (leading?.stage === "established" && instance !== null && current !== null)
       return { ...leading, instance, current };
-    throw new CodedError("not_leader", `${node.id} is not an established leader`, { hint: "try again" });
+    throw new Failure("not_leader", `${node.id} is not an established leader`, { hint: "try again" });
   }
 
   /** Null if the role's password does not come from the configuration. */
@@ -131,7 +132,7 @@ export class PasswordService implements Service {
     });
     const roles = wanted.filter((role) => !skipped.some((each) => each.role === role));
     if (roles.length === 0)
-      throw new CodedError("password_configured", skipped.map(({ reason }) => reason).join(", and "));
+      throw new Failure("password_configured", skipped.map(({ reason }) => reason).join(", and "));
     return {
       roles,
       skipped,
@@ -142,7 +143,7 @@ export class PasswordService implements Service {
   private async planAccept({ password }: { readonly password: string | null }, instance: Instance): Promise<Plan> {
     const source = this.configuredBy("superuser");
     if (source !== null)
-      throw new CodedError("password_configured", `the superuser password is set by ${source}`, {
+      throw new Failure("password_configured", `the superuser password is set by ${source}`, {
         hint: password === null ? "remove that setting on every node" : "put the new password there on every node",
       });
     const { user } = this.context.node.postgres.superuser;
@@ -151,10 +152,10 @@ export class PasswordService implements Service {
     if (password === null || matches(password))
       return { roles: ["superuser"], skipped: [], passwords: { superuserPassword: password ?? PASSWORD_NOT_KNOWN } };
     if (matches(password.trim()))
-      throw new CodedError("password_white_space", `the input has white space around the password of role ${user}`, {
+      throw new Failure("password_white_space", `the input has white space around the password of role ${user}`, {
         hint: "enter the password without it",
       });
-    throw new CodedError("password_mismatch", `the input does not match the SCRAM secret of role ${user}`, {
+    throw new Failure("password_mismatch", `the input does not match the SCRAM secret of role ${user}`, {
       hint: "enter the password that was set with ALTER ROLE, while password_encryption was scram-sha-256",
     });
   }

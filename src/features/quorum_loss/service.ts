@@ -1,6 +1,6 @@
 /** The sidecar's side of `quorate force-remove --keep`, `quorate lost-commits` and `quorate readmit`, on data nodes and witnesses. */
 
-import { CodedError } from "../../platform/errors.js";
+import { Failure } from "../../core/failure.js";
 import { historyAt } from "../../postgres/data_directory/history_file.js";
 import type { DataNodeEnvironment } from "../../sidecar/node/environment.js";
 import type { LocalNode } from "../../sidecar/node/local_node.js";
@@ -49,7 +49,7 @@ export function walOfDataNode({ dataDir, programs }: DataNodeEnvironment): Promi
 
 export async function walOfWitness(witness: Witness): Promise<LocalWal> {
   const { dir, history, segmentBytes, serverVersion, position: end } = witness.requireWal();
-  if (end === null) throw new CodedError("wal_unreadable", "the witness has no complete WAL record");
+  if (end === null) throw new Failure("wal_unreadable", "the witness has no complete WAL record");
   const major = Number.parseInt(serverVersion, 10);
   return { directories: [dir], history: historyAt(history, end.lsn - 1n), segmentBytes, major, end };
 }

@@ -1,8 +1,10 @@
 /** Reads WAL segments from the archive, through the same guarded command as replay. */
+
 import { copyFile, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { Failure } from "../../core/failure.js";
 import type { History } from "../../core/wal/history.js";
-import { CodedError, hasCode } from "../../platform/errors.js";
+import { hasCode } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
 import { chownToUser } from "../../platform/process/os_user.js";
 import type { ReadOnlyRepository } from "../../postgres/backup_repository/repository.js";
@@ -39,7 +41,7 @@ export async function withArchive<T>(options: ArchiveReaderOptions, use: (wal: W
     if (status === 0) return readFile(join(scratch, FETCHED));
     if (status === 1) return null;
     const detail = stderr.trim() || stdout.toString().trim();
-    throw new CodedError("wal_fetch_failed", `could not read ${name} from the WAL archive: ${detail}`);
+    throw new Failure("wal_fetch_failed", `could not read ${name} from the WAL archive: ${detail}`);
   };
   const read = async (name: string) => {
     signal.throwIfAborted();

@@ -1,6 +1,8 @@
 /** Runs the user's SQL files on a copy while only the sidecar can connect to it: docs/operations/staging.md#masking */
+
 import { Client, type ClientConfig, DatabaseError, escapeIdentifier, escapeLiteral } from "pg";
-import { CodedError, errorMessage } from "../../platform/errors.js";
+import { Failure } from "../../core/failure.js";
+import { errorMessage } from "../../platform/errors.js";
 import { Periodic } from "../../platform/periodic.js";
 import { UnixSocket } from "../../platform/unix_socket.js";
 import type { PrivateServer } from "../../postgres/private_server/private_server.js";
@@ -56,7 +58,7 @@ export async function maskCopy(
       const where = `${file}${line === undefined ? "" : `:${line}`} in database ${database}`;
       const isPsql = line !== undefined && /^\s*\\/.test(sql.split("\n")[line - 1] ?? "");
       const reason = `masking failed with ${where}, so the copy stays closed: ${errorMessage(error)}`;
-      throw new CodedError("masking_failed", reason, { cause: error, hint: isPsql ? PSQL_HINT : undefined });
+      throw new Failure("masking_failed", reason, { cause: error, hint: isPsql ? PSQL_HINT : undefined });
     } finally {
       await reports.stop();
     }

@@ -4,8 +4,8 @@ import { compareWithRunningConfig } from "../../admin_client/configuration/runni
 import type { AdminContext, Cluster } from "../../admin_client/context.js";
 import { newRefusal } from "../../admin_client/refusal.js";
 import type { NodeConfig } from "../../config/cluster_config.js";
+import { hasPublicCode } from "../../core/failure.js";
 import type { Refusal } from "../../json_output/operation_schemas.js";
-import { CodedError } from "../../platform/errors.js";
 import { compareMaskingFiles, type HostFiles, notLoaded } from "./decide/masking.js";
 import { digestMaskingFiles } from "./masking_files.js";
 import type { RestoreStateJson } from "./schema.js";
@@ -28,7 +28,7 @@ export async function checkCopyConfiguration(
   try {
     hosts.push({ host: THIS_HOST, files: await digestMaskingFiles({ id: THIS_HOST, masking: nodes[0]?.masking }) });
   } catch (error) {
-    if (!(error instanceof CodedError)) throw error;
+    if (!hasPublicCode(error)) throw error;
     // An administrator's machine need not have the files.
     if (error.code !== "masking_unreadable") return newRefusal(error.code, error.reason, error.hint ?? "");
   }

@@ -1,10 +1,12 @@
 /** Reads the masking files, and checks that they are the ones that the node's configuration file lists. */
+
 import { createHash } from "node:crypto";
 import { access, constants } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
 import type { ClusterConfig, MaskingFile, NodeConfig } from "../../config/cluster_config.js";
 import { loadConfig } from "../../config/load.js";
-import { CodedError, errorMessage, hasCode } from "../../platform/errors.js";
+import { Failure } from "../../core/failure.js";
+import { errorMessage, hasCode } from "../../platform/errors.js";
 import { InvalidEncoding, readUserText } from "../../platform/user_text.js";
 import { describeMasking, notLoaded } from "./decide/masking.js";
 
@@ -18,14 +20,14 @@ export async function readSql({ id }: MaskedNode, { file }: MaskingFile): Promis
   const sql = await readUserText(file).catch((error: unknown) => {
     const failure = `could not read a masking file on ${id}`;
     if (error instanceof InvalidEncoding)
-      throw new CodedError(error.code, `${failure}: ${error.reason}`, { hint: error.hint });
-    throw new CodedError("masking_unreadable", `${failure}: ${errorMessage(error)}`, {
+      throw new Failure(error.code, `${failure}: ${error.reason}`, { hint: error.hint });
+    throw new Failure("masking_unreadable", `${failure}: ${errorMessage(error)}`, {
       hint: "make it readable for the user of PostgreSQL on every data node",
     });
   });
   // A failed transfer or a full disk leaves such a file.
   if (sql.trim() !== "") return sql;
-  throw new CodedError("masking_empty", `the masking file ${file} on ${id} is empty`, {
+  throw new Failure("masking_empty", `the masking file ${file} on ${id} is empty`, {
     hint: "copy it again. If it is meant to do nothing, put a comment in it",
   });
 }
@@ -64,12 +66,12 @@ async function requireLoaded({ config: { file }, node }: Sidecar): Promise<void>
   const loaded = await loadConfig({ file, env: process.env, secrets: "skip" });
   const wanted = loaded.kind === "loaded" ? loaded.config.nodes.find(({ id }) => id === node.id) : undefined;
   if (wanted === undefined)
-    throw new CodedError("invalid_config", `could not read the masking of ${node.id} from ${file}`, {
+    throw new Failure("invalid_config", `could not read the masking of ${node.id} from ${file}`, {
       hint: `run quorate config check on ${node.id}, and correct the file`,
     });
   const key = (["masking", "restore_from"] as const).find((each) => !isDeepStrictEqual(wanted[each], node[each]));
   if (key === undefined) return;
   const values = key === "masking" ? { file: wanted.masking, loaded: node.masking } : "restore_from";
   const { code, reason, next_step } = notLoaded(node.id, file, values);
-  throw new CodedError(code, reason, { hint: next_step });
+  throw new Failure(code, reason, { hint: next_step });
 }

@@ -1,5 +1,6 @@
 /** The sidecar's side of `quorate restore`, on a data node: the restored copy, its commit, and the previous data. */
 
+import { Failure, hasPublicCode } from "../../core/failure.js";
 import { previousDataDeletionOf } from "../../core/retention/facts.js";
 import { isRestoreSettled } from "../../core/view/restore.js";
 import type { RecoverableJson } from "../../json_output/backup.js";
@@ -9,7 +10,7 @@ import {
   RESTORED_COPY_RPC,
   type RestorePlan,
 } from "../../json_output/restored_copy.js";
-import { CodedError, errorMessage, hasCode } from "../../platform/errors.js";
+import { errorMessage, hasCode } from "../../platform/errors.js";
 import { repositoryId } from "../../postgres/backup_repository/settings.js";
 import { chooseSource } from "../../postgres/backup_repository/source.js";
 import type { LocalPostgresOptions, RestoreHost } from "../../postgres/local_options.js";
@@ -40,7 +41,7 @@ function sourceOf({ node, environment }: DataNodeContext, kind: RestorePlan["sou
   } = repositoriesOf(node, environment.user, environment.programs.binaries.major);
   const repository = { backup: own, "backup.second": second, restore_from: restoreFrom }[kind];
   if (repository !== undefined) return { kind, repository };
-  throw new CodedError("backup_not_configured", `${node.id} has no repository to restore from`, {
+  throw new Failure("backup_not_configured", `${node.id} has no repository to restore from`, {
     hint: `add the section ${kind} to the configuration, and reload it`,
   });
 }
@@ -116,7 +117,7 @@ export class RestoreService implements Service {
   }
 
   stop(): Promise<void> {
-    this.closing.abort(new CodedError("stopping", "the sidecar is shutting down"));
+    this.closing.abort(new Failure("stopping", "the sidecar is shutting down"));
     const { logger } = this.context.log;
     return this.copy.close().catch((err: unknown) => logger.warn({ err }, "could not stop the restored copy"));
   }
@@ -163,7 +164,7 @@ function refusal(error: unknown): CopyResponse {
       code: "backup_tool_failed",
       message: `${errorMessage(error)}. Hint: run quorate backup list.`,
     };
-  const code = error instanceof CodedError ? error.code : "restore_failed";
+  const code = hasPublicCode(error) ? error.code : "restore_failed";
   return { kind: "refused", code, message: errorMessage(error) };
 }
 
@@ -178,7 +179,7 @@ function leaderOf(
   const flush = async () => {
     const point = await instance.withSession(flushWith);
     if (core.read(ledTermOf) === view.history.timeline) return point;
-    throw new CodedError("leader_changed", "the leader changed during the request", { hint: "repeat the command" });
+    throw new Failure("leader_changed", "the leader changed during the request", { hint: "repeat the command" });
   };
   const { backup } = backups.status();
   const rangesOf = (newest?: RecoverableJson | null) => (newest == null ? [] : [...(newest.earlier ?? []), newest]);

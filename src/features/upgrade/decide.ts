@@ -1,9 +1,9 @@
 /** Whether an upgrade may begin, and which nodes take part. */
+import { Failure } from "../../core/failure.js";
 import { lookUp } from "../../core/lookup.js";
 import type { State } from "../../core/state/state.js";
 import { activeAdminRequests } from "../../core/view/active_requests.js";
 import { isFresh } from "../../core/view/peers.js";
-import { CodedError } from "../../platform/errors.js";
 
 /** A pair is added only after test/cluster/features/upgrade/upgrade_pairs.pg.test.ts has passed for it. */
 export const TESTED_PAIRS: readonly (readonly [from: number, to: number])[] = [
@@ -23,7 +23,7 @@ export function requireTestedPair(from: number, to: number): void {
   const targets = TESTED_PAIRS.filter(([old]) => old === from).map(([, target]) => target);
   if (targets.includes(to)) return;
   const choice = targets.length === 0 ? "" : `choose ${targets.join(" or ")}, or `;
-  throw new CodedError("upgrade_unsupported", `an upgrade in place from PostgreSQL ${from} to ${to} is not supported`, {
+  throw new Failure("upgrade_unsupported", `an upgrade in place from PostgreSQL ${from} to ${to} is not supported`, {
     hint: `${choice}use quorate migrate`,
   });
 }
@@ -33,14 +33,14 @@ export function upgradingNodes(state: State) {
   const { leading, peers, stopping } = state.volatile;
   const { self } = state.config;
   if (leading?.stage !== "established" || stopping)
-    throw new CodedError("not_leader", `${self} is not the leader`, { hint: "check quorate status, then retry" });
+    throw new Failure("not_leader", `${self} is not the leader`, { hint: "check quorate status, then retry" });
   if (state.durable.pause.paused)
-    throw new CodedError("paused", "elections are paused, and an upgrade ends with one", {
+    throw new Failure("paused", "elections are paused, and an upgrade ends with one", {
       hint: "run quorate resume",
     });
   const [other] = activeAdminRequests(state);
   if (other !== undefined || leading.change !== null)
-    throw new CodedError(
+    throw new Failure(
       "change_under_way",
       `another operation is in progress: ${other?.description ?? "a membership change"}`,
       { hint: "retry when it has ended" },
@@ -50,7 +50,7 @@ export function upgradingNodes(state: State) {
   const nodes = [self, ...followers.filter(({ status }) => status?.term === leading.term).map(({ id }) => id)].sort();
   const missing = members.filter((id) => !nodes.includes(id) || lookUp(peers, id)?.status?.voter === false);
   if (missing.length > 0)
-    throw new CodedError(
+    throw new Failure(
       "not_streaming",
       `every member must stream from the leader, but not all do: ${missing.join(", ")}`,
       { hint: "check quorate status" },
@@ -58,14 +58,14 @@ export function upgradingNodes(state: State) {
   return { term: Number(leading.term), members, nodes };
 }
 
-export function slotsWouldBeLost(slots: readonly string[]): CodedError {
-  return new CodedError("slots_would_be_lost", `the upgrade would lose the position of: ${slots.join(", ")}`, {
+export function slotsWouldBeLost(slots: readonly string[]): Failure {
+  return new Failure("slots_would_be_lost", `the upgrade would lose the position of: ${slots.join(", ")}`, {
     hint: "add --drop-slots, and resynchronize them afterwards",
   });
 }
 
-export function sidecarsTooOld(nodes: readonly string[]): CodedError {
-  return new CodedError("old_sidecar", "a major upgrade needs Quorate 0.6.0 or later on every node", {
+export function sidecarsTooOld(nodes: readonly string[]): Failure {
+  return new Failure("old_sidecar", "a major upgrade needs Quorate 0.6.0 or later on every node", {
     hint: `upgrade Quorate on ${nodes.join(", ")}`,
   });
 }

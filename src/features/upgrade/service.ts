@@ -1,9 +1,10 @@
 /** Serves the requests of a major upgrade in place: design/upgrade.md */
+import { errorCodeOf, Failure } from "../../core/failure.js";
 import type { State } from "../../core/state/state.js";
 import { routeOf } from "../../core/view/route.js";
-import { CodedError, errorMessage, hasCode } from "../../platform/errors.js";
+import { errorMessage, hasCode } from "../../platform/errors.js";
 import { Periodic } from "../../platform/periodic.js";
-import { codeOf, Job } from "../../sidecar/node/jobs.js";
+import { Job } from "../../sidecar/node/jobs.js";
 import type { LocalRequests } from "../../sidecar/node/local_requests.js";
 import { handleRpc, type NodeContext, type Service } from "../../sidecar/node/service.js";
 import { Witness } from "../../witness/witness.js";
@@ -91,7 +92,7 @@ export class UpgradeService implements Service {
   }
 
   stop(): Promise<void> {
-    const reason = new CodedError("stopping", `the sidecar of ${this.context.node.id} is shutting down`);
+    const reason = new Failure("stopping", `the sidecar of ${this.context.node.id} is shutting down`);
     this.closing.abort(reason);
     void this.runningJob?.abort(reason);
     return this.options.file.close();
@@ -124,7 +125,7 @@ export class UpgradeService implements Service {
       if (request.kind !== "vote") return await this.participant.handle(request);
       return { kind: "voted", vote: await this.options.file.apply(request.id, request.message) };
     } catch (error) {
-      const code = hasCode(error, "ENOSPC") ? "disk_full" : codeOf(error, "upgrade_failed");
+      const code = hasCode(error, "ENOSPC") ? "disk_full" : errorCodeOf(error, "upgrade_failed");
       return { kind: "refused", code, message: errorMessage(error) };
     } finally {
       // A restart closes the connection, so the response comes first.
@@ -135,10 +136,10 @@ export class UpgradeService implements Service {
   private begin(request: Extract<UpgradeRequest, { kind: "rehearse" | "start" }>): Job {
     const { context, local, peers, last, runningJob } = this;
     if (local === null)
-      throw new CodedError("upgrade_unsupported", "this node cannot upgrade in place", { hint: "use quorate migrate" });
+      throw new Failure("upgrade_unsupported", "this node cannot upgrade in place", { hint: "use quorate migrate" });
     const isRehearsal = request.kind === "rehearse";
     if (runningJob !== null && isRehearsal && last?.to === request.to) return runningJob;
-    if (runningJob !== null) throw new CodedError("upgrade_under_way", `${runningJob.options.description} is running.`);
+    if (runningJob !== null) throw new Failure("upgrade_under_way", `${runningJob.options.description} is running.`);
     this.options.file.requireIdle();
     const report = isRehearsal ? null : this.rehearsed(request.rehearsal);
     const to = isRehearsal ? request.to : (report?.to ?? 0);
@@ -164,7 +165,7 @@ export class UpgradeService implements Service {
   private rehearsed(id: string): RehearsalReport {
     const { job, report } = this.last ?? {};
     if (job?.id === id && report != null && performance.now() - (job.endedMs ?? 0) < REHEARSAL_VALID_MS) return report;
-    throw new CodedError("rehearsal_outdated", "the rehearsal is no longer current", { hint: "repeat the command" });
+    throw new Failure("rehearsal_outdated", "the rehearsal is no longer current", { hint: "repeat the command" });
   }
 
   private removeScratch(): void {

@@ -1,6 +1,8 @@
 /** Applies the outcome of an upgrade before the sidecar starts anything. Every step is safe to repeat after a crash. */
+
 import { join } from "node:path";
 import type { NodeConfig } from "../../config/cluster_config.js";
+import { Failure } from "../../core/failure.js";
 import { errorMessage } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
 import { readJsonFile } from "../../platform/json_file.js";
@@ -10,7 +12,6 @@ import { WitnessDirectories } from "../../postgres/data_replacement/witness_swap
 import { fence } from "../../postgres/server/fence.js";
 import type { NodeEnvironment } from "../../sidecar/node/environment.js";
 import { liveDirOf } from "../../sidecar/node/renewal.js";
-import { StartRefused } from "../../sidecar/node/state.js";
 import { type UpgradeRecord, upgradeRecordShape } from "./schema.js";
 import { requireShutDownAt } from "./service/files/checkpoint.js";
 import { scratchPaths } from "./service/files/scratch.js";
@@ -29,10 +30,10 @@ export async function resumeUpgrade(node: NodeConfig, environment: NodeEnvironme
     return upgrade;
   } catch (error) {
     await environment.lock.release();
-    throw new StartRefused(
+    throw new Failure(
+      "upgrade_failed",
       `could not complete the major upgrade on this node: ${errorMessage(error)}. No data was deleted. Hint: fix the ` +
         `error and start the sidecar again. If the other nodes are healthy, quorate reinit ${node.id} also repairs it.`,
-      "upgrade_failed",
     );
   }
 }

@@ -1,9 +1,11 @@
 /** Selects the OS user for PostgreSQL, which refuses to run as root, and checks that user's directory permissions. */
+
 import { constants } from "node:fs";
 import { open, readFile, stat } from "node:fs/promises";
 import { userInfo } from "node:os";
 import { dirname } from "node:path";
-import { CodedError, hasCode } from "../errors.js";
+import { Failure } from "../../core/failure.js";
+import { hasCode } from "../errors.js";
 import { programOutput } from "./run_program.js";
 
 /** The OS user that all PostgreSQL processes run as. */
@@ -38,13 +40,13 @@ export async function chooseOsUser(options: ChooseOsUserOptions): Promise<OsUser
   if (requestedName !== undefined && requestedName !== "") {
     const user = await findUserByName(requestedName);
     if (user === null)
-      throw new CodedError(
+      throw new Failure(
         "unknown_os_user",
         `could not run PostgreSQL as OS user ${requestedName}: the user does not exist`,
         { hint: "create the user or specify another one" },
       );
     if (user.uid === 0)
-      throw new CodedError(
+      throw new Failure(
         "os_user_is_root",
         `could not run PostgreSQL as OS user ${requestedName}: PostgreSQL cannot run as root`,
         { hint: "specify an unprivileged user" },

@@ -2,6 +2,7 @@
  * Finds and signals processes through /proc. Fencing depends on a complete list of a data directory's processes, so a
  * process that may belong to it but cannot be inspected is an error and is never ignored.
  */
+
 import {
   type BigIntStats,
   closeSync,
@@ -15,7 +16,8 @@ import {
   statSync,
 } from "node:fs";
 import { basename, isAbsolute, join } from "node:path";
-import { CodedError, hasCode } from "../errors.js";
+import { Failure } from "../../core/failure.js";
+import { hasCode } from "../errors.js";
 import { isHiddenFromProcess } from "../mounts.js";
 import { listProcessesAs, type Owner } from "./run_as_user.js";
 import { type LockedBy, listSegments, parseLock, runsOnDirectory } from "./server_memory.js";
@@ -435,7 +437,7 @@ function inspectionDenied({ pid, uid, dataDir, cause }: Hidden): Error {
       ? "install bash, or grant this process CAP_SYS_PTRACE (`--cap-add SYS_PTRACE` for a container)"
       : `as root, readlink /proc/${pid}/cwd shows its data directory. If it is this one, stop the process. Otherwise ` +
         `stop it or restart it with an absolute path after -D, or with group ${process.getegid?.()}`;
-  return new CodedError(
+  return new Failure(
     "process_not_inspectable",
     `could not inspect process ${pid} (group ${maybeOwnerOf(pid, uid)?.gid}, command line ${commandLine}), which ` +
       `may be a PostgreSQL process for ${dataDir}: permission denied`,

@@ -4,7 +4,8 @@ import type { ChildProcess, StdioOptions } from "node:child_process";
 import { constants } from "node:fs";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
-import { CodedError, hasCode } from "../errors.js";
+import { Failure } from "../../core/failure.js";
+import { hasCode } from "../errors.js";
 import { untilPathResponds } from "../path_lookup.js";
 import { withTimeout } from "../polling.js";
 import { noteProcess, processProgress, watchProgress } from "../progress.js";
@@ -114,7 +115,7 @@ export async function runProgram(
 /** The event loop waits until the child has entered its working directory. */
 function requireResponsive(cwd: string, { timeoutMs = DIRECTORY_TIMEOUT_MS }: ProgramOptions): Promise<unknown> {
   return withTimeout(untilPathResponds(cwd, constants.X_OK), timeoutMs, () => {
-    throw new CodedError("disk_silent", `could not start a program in ${cwd}: the disk does not respond`);
+    throw new Failure("disk_silent", `could not start a program in ${cwd}: the disk does not respond`);
   });
 }
 

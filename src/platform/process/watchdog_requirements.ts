@@ -2,17 +2,17 @@
 
 import { access, constants, stat } from "node:fs/promises";
 import { delimiter, join } from "node:path";
-import { CodedError } from "../errors.js";
+import { Failure } from "../../core/failure.js";
 import { HAS_PROC } from "./proc_table.js";
 
 /** Where `spawn` searches if PATH is not set. */
 const DEFAULT_PATH = "/usr/bin:/bin";
 
 /** Null if the watchdog can run, and on systems other than Linux, which are only for development. */
-export async function checkWatchdogRequirements(path = process.env.PATH ?? DEFAULT_PATH): Promise<CodedError | null> {
+export async function checkWatchdogRequirements(path = process.env.PATH ?? DEFAULT_PATH): Promise<Failure | null> {
   if (process.platform !== "linux") return null;
   const unavailable = (reason: string, hint: string) =>
-    new CodedError("watchdog_unavailable", `could not run the fencing watchdog: ${reason}`, { hint });
+    new Failure("watchdog_unavailable", `could not run the fencing watchdog: ${reason}`, { hint });
   if (!HAS_PROC) return unavailable("/proc is not mounted", "mount /proc");
   // The watchdog runs in the root directory, where a relative entry finds nothing.
   const found = await Promise.all(path.split(delimiter).map((dir) => isExecutable(join("/", dir, "bash"))));

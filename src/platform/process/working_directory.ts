@@ -1,7 +1,9 @@
 /** Finds out whether a process works in a directory, without waiting for a file system on the event loop. */
+
 import { type BigIntStats, closeSync, fstat, open, openSync, readFileSync, readlinkSync, statSync } from "node:fs";
 import { promisify } from "node:util";
-import { CodedError, hasCode } from "../errors.js";
+import { Failure } from "../../core/failure.js";
+import { hasCode } from "../errors.js";
 import { Mutex } from "../mutex.js";
 import { withTimeout } from "../polling.js";
 
@@ -60,7 +62,7 @@ export async function lookUpDirectory(path: string): Promise<Directory | null> {
 }
 
 function silentDiskError(path: string): Error {
-  return new CodedError("disk_silent", `could not list the processes of ${path}: its disk does not respond`, {
+  return new Failure("disk_silent", `could not list the processes of ${path}: its disk does not respond`, {
     hint: "check dmesg for storage errors",
   });
 }

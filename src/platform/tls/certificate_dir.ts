@@ -1,6 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { mkdir, open, readdir, rename } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { Failure } from "../../core/failure.js";
 import { syncDirectory } from "../durable_files.js";
 import { errorMessage, hasCode } from "../errors.js";
 import { readIfExists } from "../exists.js";
@@ -54,14 +55,9 @@ export interface CertificateDirResult {
   readonly members: readonly IssuedCertificate[];
 }
 
-/** Existing files are incomplete or unreadable. Nothing was overwritten. */
-export class CertificateDirError extends Error {
-  override readonly name = "CertificateDirError";
-}
-
 /**
  * Creates the CA if there is none, and the certificates that are missing or outdated.
- * @throws CertificateDirError, or a file system error.
+ * @throws Failure `INVALID_CERTIFICATE_DIR`, or a file system error.
  */
 export async function writeCertificateDir(options: CertificateDirOptions): Promise<CertificateDirResult> {
   const { dir, cluster, nowMs } = options;
@@ -160,11 +156,13 @@ async function readPair({ cert, key }: CertificatePair): Promise<CertificatePair
   const [certText, keyText] = [await readPem(cert), await readPem(key)];
   if (certText === null && keyText === null) return null;
   if (keyText === null)
-    throw new CertificateDirError(
+    throw new Failure(
+      "INVALID_CERTIFICATE_DIR",
       `private key ${key} is missing for certificate ${cert}. Hint: restore the key, or use another directory.`,
     );
   if (certText === null)
-    throw new CertificateDirError(
+    throw new Failure(
+      "INVALID_CERTIFICATE_DIR",
       `certificate ${cert} is missing for private key ${key}. Hint: restore the certificate, or move the key aside.`,
     );
   return { cert: certText, key: keyText };
@@ -172,7 +170,7 @@ async function readPair({ cert, key }: CertificatePair): Promise<CertificatePair
 
 async function readPem(path: string): Promise<string | null> {
   return readIfExists(path).catch((error: unknown) => {
-    throw new CertificateDirError(`could not read file ${path}: ${errorMessage(error)}`);
+    throw new Failure("INVALID_CERTIFICATE_DIR", `could not read file ${path}: ${errorMessage(error)}`);
   });
 }
 

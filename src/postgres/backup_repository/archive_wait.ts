@@ -1,9 +1,11 @@
 /** A backup waits for its WAL for as long as the archive advances: design/backups.md#waiting-for-the-archive */
+
 import { setTimeout as sleep } from "node:timers/promises";
+import { Failure } from "../../core/failure.js";
 import { errorMessage, errorParts } from "../../platform/errors.js";
 import { formatBytes, formatDuration } from "../../platform/format.js";
 import { parseSegmentName, segmentName } from "../data_directory/segment_name.js";
-import { type BackupRequest, type LocalServer, type ReadOnlyRepository, RepositoryError } from "./repository.js";
+import type { BackupRequest, LocalServer, ReadOnlyRepository } from "./repository.js";
 import { describeRepository } from "./settings.js";
 
 /** Longer than the archiver's pause after a failure. A second per MB of a segment is added. */
@@ -22,7 +24,7 @@ export interface ArchiveWait extends Pick<BackupRequest, "signal" | "onArchiveWa
 /**
  * Resolves when the repository has these segments of one timeline. Progress is a file that the archiver has finished,
  * or a segment that has appeared in the repository, as when it is copied from the other one.
- * @throws RepositoryError `archive_stalled`.
+ * @throws Failure `archive_stalled`.
  */
 export async function awaitSegments(wait: ArchiveWait, first: string, last: string): Promise<void> {
   const { repository, server, signal } = wait;
@@ -96,7 +98,7 @@ async function stalledError(wait: ArchiveWait, stallMs: number, ready: readonly 
   const failure = await wait
     .lastArchiveFailure?.()
     .catch((error: unknown) => `unknown, because it could not be read: ${errorMessage(error)}`);
-  return new RepositoryError(
+  return new Failure(
     "archive_stalled",
     `could not complete the backup: no WAL file has been archived for ${formatDuration(stallMs)}. ` +
       `${ready.length} files (${formatBytes(bytes)}) are waiting, beginning with ${ready[0]}. ` +
@@ -112,7 +114,7 @@ function missingError({ repository }: ArchiveWait, missing: readonly string[], l
       ? `${name} lacks ${missing.length} of its WAL segments, beginning with ${missing[0]}, although PostgreSQL has ` +
         "archived them"
       : `its WAL could not be listed: ${errorParts(listingError).reason}`;
-  return new RepositoryError("archive_stalled", `could not complete the backup: ${detail}`, {
+  return new Failure("archive_stalled", `could not complete the backup: ${detail}`, {
     hint: retryAfter("check that the repository receives and lists the WAL"),
   });
 }

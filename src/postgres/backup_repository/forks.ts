@@ -1,10 +1,11 @@
 /** What a repository shows of another side that archives into it: design/regions.md#forks */
+import { Failure } from "../../core/failure.js";
 import type { Removal } from "../../core/messages/forks.js";
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import type { NodeIdentity } from "../../core/ruleset/ruleset.js";
 import { conflictingTimeline, type History, historyOfTimeline } from "../../core/wal/history.js";
 import type { Term } from "../../core/wal/position.js";
-import { type ArchivedTimelines, type BaseBackup, RepositoryError } from "./repository.js";
+import type { ArchivedTimelines, BaseBackup } from "./repository.js";
 
 /** Stored in the repository, followed by the term, so that the replaced side never overwrites it. */
 const ANNOTATION_PREFIX = "quorate-force-removed-";
@@ -64,7 +65,7 @@ export function refuseIfReplaced(
   members: readonly NodeIdentity[],
 ): void {
   if (isRemovedInRepository(backups, members))
-    throw new RepositoryError("archive_forked", `backups are stopped: ${REPLACED}`, { hint: REPLACED_LEADER.next });
+    throw new Failure("archive_forked", `backups are stopped: ${REPLACED}`, { hint: REPLACED_LEADER.next });
 }
 
 export function archiveForkProblems(evidence: ArchiveEvidence): readonly Problem[] {

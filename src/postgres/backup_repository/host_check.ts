@@ -1,12 +1,13 @@
 /** Checks that this host has what a repository's configuration needs. It changes nothing. */
 
-import { errorParts, type Hinted } from "../../platform/errors.js";
+import type { Hinted } from "../../core/failure.js";
+import { errorCodeOf, Failure } from "../../core/failure.js";
+import { errorParts } from "../../platform/errors.js";
 import { abortAfter } from "../../platform/polling.js";
 import type { OsUser } from "../../platform/process/os_user.js";
 import { checkBackrest } from "./pgbackrest/cli.js";
 import { checkParsing } from "./pgbackrest/parse_check.js";
 import { checkSetup } from "./pgbackrest/setup.js";
-import { RepositoryError } from "./repository.js";
 import type { RepositoryConfig } from "./settings.js";
 import { readSecret } from "./tool_files.js";
 import { runTool } from "./tool_process.js";
@@ -34,7 +35,7 @@ export async function checkHost(config: RepositoryConfig, host: Host): Promise<r
   const test = async (path: string, flags: readonly string[], requirement: string) => {
     const args = flags.flatMap((flag) => ["-a", flag, path]).slice(1);
     if ((await runTool({ program: "test", args, user: host.user, signal })).status === 0) return;
-    throw new RepositoryError("backup_path_unusable", `user ${host.user.name} cannot use ${path}`, {
+    throw new Failure("backup_path_unusable", `user ${host.user.name} cannot use ${path}`, {
       hint: requirement,
     });
   };
@@ -74,7 +75,7 @@ export async function checkHost(config: RepositoryConfig, host: Host): Promise<r
     if (!value) continue;
     await check(value).catch((error: unknown) => {
       if (error === signal.reason) return;
-      const code = error instanceof RepositoryError ? error.code : "backup_tool_failed";
+      const code = errorCodeOf(error, "backup_tool_failed");
       problems.push({ key: key === "" ? [] : key.split("."), code, ...errorParts(error) });
     });
   }

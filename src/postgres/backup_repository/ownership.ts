@@ -2,16 +2,18 @@
  * Keeps a cluster out of another cluster's repository. A copy has the system identifier of its original, so the tool
  * would accept its WAL and its backups: design/backups.md#recovery-from-an-empty-cluster
  */
+
 import { createHash } from "node:crypto";
 import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { Failure } from "../../core/failure.js";
 import { lookUp } from "../../core/lookup.js";
 import { writeFileDurably } from "../../platform/durable_files.js";
 import { hasCode } from "../../platform/errors.js";
 import { exists, readIfExists } from "../../platform/exists.js";
 import type { OsUser } from "../../platform/process/os_user.js";
 import { backupsOfAllVersions } from "./major_version.js";
-import { type BaseBackup, type Repository, RepositoryError } from "./repository.js";
+import type { BaseBackup, Repository } from "./repository.js";
 import { commandText } from "./restore_command.js";
 import { type BackupConfig, describeRepository, type RepositoryConfig, repositoryId } from "./settings.js";
 import { makePrivateDirectory, writeIfChanged } from "./tool_files.js";
@@ -111,7 +113,7 @@ export function withOwnershipCheck(repository: Repository, claimant: Claimant): 
     const other = findOtherOwner(backupsOfAllVersions(contents), claimant, data);
     if (other !== null) {
       await rm(confirmation, { force: true });
-      throw new RepositoryError(
+      throw new Failure(
         "repository_not_owned",
         `${describeRepository(repository.config)} ${other}, and is left unchanged`,
         {

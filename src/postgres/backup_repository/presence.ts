@@ -2,11 +2,13 @@
  * Distinguishes a repository that has disappeared from a new one. A mount point without its file system is an empty
  * directory, and WAL that is archived into it leaves a gap in the real archive.
  */
+
 import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { Failure } from "../../core/failure.js";
 import { exists } from "../../platform/exists.js";
 import type { OsUser } from "../../platform/process/os_user.js";
-import { type Repository, RepositoryError } from "./repository.js";
+import type { Repository } from "./repository.js";
 import { describeRepository, type RepositoryConfig, repositoryId } from "./settings.js";
 import { makePrivateDirectory, writeIfChanged } from "./tool_files.js";
 
@@ -35,7 +37,7 @@ export function withPresenceCheck(repository: Repository, node: Node): Repositor
     const isPresent = contents?.systemIdentifier != null;
     if (isPresent && !wasPresent) await recordPresence(config, node);
     if (isPresent || !wasPresent) return contents;
-    throw new RepositoryError("backup_repository_missing", `${describeRepository(config)} has disappeared`, {
+    throw new Failure("backup_repository_missing", `${describeRepository(config)} has disappeared`, {
       hint:
         "mount or reconnect its storage. Only if the backups are lost for good, run quorate backup now " +
         "--new-repository",

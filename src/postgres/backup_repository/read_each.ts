@@ -1,5 +1,6 @@
 /** Reads all repositories of a cluster, of which one may be down. */
-import { CodedError, errorParts } from "../../platform/errors.js";
+import { Failure } from "../../core/failure.js";
+import { errorParts } from "../../platform/errors.js";
 import type { ArchivedTimelines } from "./repository.js";
 import type { RepositoryConfig } from "./settings.js";
 
@@ -45,7 +46,7 @@ export async function readEach<R, T>(
   { needsAll = false } = {},
 ): Promise<Readings<R, T>> {
   const late = new AbortController();
-  const abort = () => late.abort(new CodedError("backup_repository_timeout", "the repository did not respond in time"));
+  const abort = () => late.abort(new Failure("backup_repository_timeout", "the repository did not respond in time"));
   const startedMs = performance.now();
   let timer: NodeJS.Timeout | undefined;
   const results = await Promise.all(
@@ -76,8 +77,8 @@ export function describeFailed({ repository, error }: Failed<Configured>): strin
 }
 
 /** For a cluster without a leader, in which only the repositories show how far its history went. */
-export function unknownHistoryError(failed: Failed<Configured>): CodedError {
-  return new CodedError(
+export function unknownHistoryError(failed: Failed<Configured>): Failure {
+  return new Failure(
     "backup_repository_unreachable",
     `could not read a repository that may have newer WAL: ${describeFailed(failed)}`,
     {

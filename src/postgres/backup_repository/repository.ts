@@ -3,7 +3,6 @@
  * promotion or commit may wait for one. An aborted call rejects with the signal's reason after the tool has ended.
  */
 import type { Position, Term } from "../../core/wal/position.js";
-import { CodedError, type HintOptions } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/process/os_user.js";
 import type { BackupConfig, RepositoryConfig } from "./settings.js";
 
@@ -196,11 +195,3 @@ export type RepositoryErrorCode =
   | "restore_has_tablespaces"
   | "restore_directory_not_empty"
   | "backup_tool_failed";
-
-export class RepositoryError extends CodedError {
-  declare readonly code: RepositoryErrorCode;
-
-  constructor(code: RepositoryErrorCode, reason: string, options?: HintOptions) {
-    super(code, reason, options);
-  }
-}

@@ -2,7 +2,7 @@
  * The limits for reading a repository. They are the same for backups and restores, and only silence counts, because a
  * listing grows with the archive. A caller adds a deadline only if it can continue without the result.
  */
-import { CodedError } from "../../platform/errors.js";
+import { Failure } from "../../core/failure.js";
 import type { ProgressWatch } from "../../platform/progress.js";
 import { describeRepository, type RepositoryConfig } from "./settings.js";
 
@@ -16,5 +16,5 @@ const SILENCE_MS = {
 export function silenceLimit(config: RepositoryConfig, reads: keyof typeof SILENCE_MS): ProgressWatch {
   const limitMs = SILENCE_MS[reads];
   const message = `could not read ${describeRepository(config)}: no output for ${limitMs / 1000} s`;
-  return { limitMs, stalled: () => new CodedError("backup_repository_timeout", message) };
+  return { limitMs, stalled: () => new Failure("backup_repository_timeout", message) };
 }

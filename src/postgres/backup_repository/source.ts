@@ -1,5 +1,5 @@
 /** Chooses between a node's own repository and `restore_from`. */
-import { CodedError } from "../../platform/errors.js";
+import { Failure } from "../../core/failure.js";
 import { backupsOfAllVersions } from "./major_version.js";
 import { ownRepositories, readEach } from "./read_each.js";
 import type { ReadOnlyRepository } from "./repository.js";
@@ -27,7 +27,7 @@ export async function chooseSource(node: Repositories, signal: AbortSignal): Pro
     if (!hasBackups) return { repositories: [node.restoreFrom], isCopy: true };
   }
   if (own.length > 0) return { repositories: own, isCopy: false };
-  throw new CodedError("backup_not_configured", "no backup repository is configured", {
+  throw new Failure("backup_not_configured", "no backup repository is configured", {
     hint: "add the section backup or restore_from, and reload the configuration",
   });
 }

@@ -1,12 +1,13 @@
 /** The secrets that a tool needs, and the files that the sidecar creates for it. */
+
 import { mkdir, readdir } from "node:fs/promises";
 import { dirname } from "node:path";
+import { Failure } from "../../core/failure.js";
 import { writeFileDurably } from "../../platform/durable_files.js";
 import { errorMessage } from "../../platform/errors.js";
 import { readIfExists } from "../../platform/exists.js";
 import { chownToUser, type OsUser } from "../../platform/process/os_user.js";
 import { InvalidEncoding, readUserText } from "../../platform/user_text.js";
-import { RepositoryError } from "./repository.js";
 import type { S3Location } from "./settings.js";
 
 const SECRET_HINT = "the file must contain only the secret, on one line, and be readable by the sidecar's user";
@@ -17,7 +18,7 @@ const ENCODING_HINT =
 /** No message contains any part of the secret. */
 export async function readSecret(path: string): Promise<string> {
   const refuse = (detail: string, hint = SECRET_HINT) =>
-    new RepositoryError(
+    new Failure(
       "backup_secret_unreadable",
       `could not read a secret of the backup repository from ${path}: ${detail}`,
       { hint },
@@ -63,5 +64,5 @@ export async function writeIfChanged(path: string, content: string, user: OsUser
 export async function makeEmptyDirectory(path: string, user: OsUser): Promise<void> {
   await makePrivateDirectory(path, user);
   if ((await readdir(path)).length > 0)
-    throw new RepositoryError("restore_directory_not_empty", `could not restore a backup: ${path} is not empty.`);
+    throw new Failure("restore_directory_not_empty", `could not restore a backup: ${path} is not empty.`);
 }

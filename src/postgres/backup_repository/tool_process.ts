@@ -1,11 +1,11 @@
 /** Runs a backup tool as the PostgreSQL user. */
 
+import { Failure } from "../../core/failure.js";
 import { hasCode } from "../../platform/errors.js";
 import { postgresEnvironment } from "../../platform/process/child_environment.js";
 import type { OsUser } from "../../platform/process/os_user.js";
 import { runProgram } from "../../platform/process/run_program.js";
 import { type ProgressWatch, watchProgress } from "../../platform/progress.js";
-import { RepositoryError } from "./repository.js";
 
 export interface ToolCall {
   readonly program: string;
@@ -55,7 +55,7 @@ async function run(call: ToolCall, onOutput?: () => void): Promise<ToolResult> {
     tailBytes: { stderr: STDERR_BYTES_MAX },
   }).catch((cause: unknown) => {
     if (!hasCode(cause, "ENOENT", "EACCES")) throw cause;
-    throw new RepositoryError(
+    throw new Failure(
       "backup_tool_missing",
       `could not run ${program}: no executable with this name is in the PATH of user ${user.name}`,
       { hint: `install ${program} wherever PostgreSQL runs`, cause },

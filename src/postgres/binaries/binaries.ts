@@ -1,8 +1,10 @@
 /** Finds a PostgreSQL installation that this node can use: design/server.md#postgresql-from-npm */
+
 import { constants } from "node:fs";
 import { access, readdir, realpath } from "node:fs/promises";
 import { delimiter, join } from "node:path";
-import { CodedError, errorMessage } from "../../platform/errors.js";
+import { Failure } from "../../core/failure.js";
+import { errorMessage } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/process/os_user.js";
 import { findInaccessibleDirectory } from "../../platform/process/os_user.js";
 import { programOutput } from "../../platform/process/run_program.js";
@@ -198,7 +200,7 @@ export async function versionOf(binary: string, user?: OsUser): Promise<Pick<Bin
   return { version, major: Number.parseInt(version, 10) };
 }
 
-export class NoBinaries extends CodedError {
+export class NoBinaries extends Failure {
   /** @param unsupported the cause is a major version that Quorate does not support, not a missing installation. */
   constructor(
     code: string,

@@ -2,10 +2,11 @@
 
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
+import { Failure } from "../../core/failure.js";
 import type { Lsn } from "../../core/wal/lsn.js";
 import { formatPosition, type Position } from "../../core/wal/position.js";
 import { checkDiskSpace, KEEP_FREE_BYTES } from "../../platform/disk_space.js";
-import { CodedError, errorMessage, hasCode } from "../../platform/errors.js";
+import { errorMessage, hasCode } from "../../platform/errors.js";
 import { watchProgress } from "../../platform/progress.js";
 import type { FetchCommand } from "../backup_repository/repository.js";
 import { guardedRestoreCommand } from "../backup_repository/restore_command.js";
@@ -65,7 +66,7 @@ export async function replayAndCatchUp(replay: Replay, context: RepositoryContex
     } catch (cause) {
       if (!hasCode(cause, WAL_REMOVED)) throw cause;
       if (end.lsn === previous)
-        throw new CodedError(
+        throw new Failure(
           "archive_gap",
           `neither the WAL archive nor the ${leader.isWitness === true ? "witness" : "leader"} has the WAL after ${formatPosition(end)}`,
           { cause },
@@ -139,12 +140,12 @@ export function checkFreeSpace(directories: readonly string[], bytes = 0): Promi
 async function checkNoNewTablespace(dir: string, before: readonly string[]): Promise<void> {
   const created = (await readdir(join(dir, "pg_tblspc"))).find((oid) => !before.includes(oid));
   if (created !== undefined)
-    throw new CodedError("tablespace_changed", `the tablespace with OID ${created} was created after the backup`);
+    throw new Failure("tablespace_changed", `the tablespace with OID ${created} was created after the backup`);
 }
 
 /** The link that a private server leaves would look like a disk that is not mounted. */
 async function checkNoDroppedTablespace(dir: string): Promise<void> {
   for (const { link, path } of await listExternalDirs(dir))
     if (link !== WAL_LINK && !(await readdir(path)).some(isTablespaceVersionDir))
-      throw new CodedError("tablespace_changed", `the tablespace in ${path} was dropped after the backup`);
+      throw new Failure("tablespace_changed", `the tablespace in ${path} was dropped after the backup`);
 }

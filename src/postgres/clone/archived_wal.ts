@@ -1,9 +1,10 @@
 /** Supplies the interim receiver with WAL that the leader has removed: design/clones.md#wal-from-the-archive */
+
 import { randomBytes } from "node:crypto";
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { Failure } from "../../core/failure.js";
 import type { Lsn } from "../../core/wal/lsn.js";
-import { CodedError } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/process/os_user.js";
 import type { ReadOnlyRepository } from "../backup_repository/repository.js";
 import { guardedRestoreCommand } from "../backup_repository/restore_command.js";
@@ -41,14 +42,14 @@ export async function fetchSegment(archive: ArchivedWal, lsn: Lsn, segmentBytes:
     const args = ["-c", `cd "$1" || exit 255; ${command}`, "sh", dataDir];
     const { status, stderr } = await runTool({ program: "/bin/sh", args, user, signal });
     if (status === 1) return null;
-    if (status !== 0) throw new CodedError("wal_fetch_failed", `could not fetch ${name}: ${stderr.trim() || status}`);
+    if (status !== 0) throw new Failure("wal_fetch_failed", `could not fetch ${name}: ${stderr.trim() || status}`);
     const bytes = await readFile(join(dataDir, path));
     if (
       bytes.length !== segmentBytes ||
       pageHeader(bytes, 0, { magic: null, address: number * size, beginsSegment: true }) === null ||
       bytes.readBigUInt64LE(SYSTEM_IDENTIFIER_OFFSET) !== leader.systemIdentifier
     )
-      throw new CodedError("wal_fetch_failed", `the archived file ${name} is not this cluster's WAL segment`);
+      throw new Failure("wal_fetch_failed", `the archived file ${name} is not this cluster's WAL segment`);
     return bytes;
   } finally {
     await rm(join(dataDir, path), { force: true });

@@ -1,5 +1,5 @@
 import { basename, dirname, normalize } from "node:path";
-import { CloneRefused } from "./clone_refused.js";
+import { Failure } from "../../core/failure.js";
 
 /** A WARNING from the server during a base backup, as delivered by `pg`. */
 export interface BackupNotice {
@@ -16,14 +16,15 @@ const MAX_FILES_LISTED = 3;
 export class BackupNotices {
   readonly #corrupt = new Set<string>();
 
-  /** @throws {CloneRefused} if the server skips required data, which it does not treat as an error. */
+  /** @throws Failure `clone_refused` if the server skips required data, which it does not treat as an error. */
   add({ message = "", routine = "" }: BackupNotice): void {
     const path = QUOTED_PATH.exec(message)?.[1];
     if (path === undefined) return;
     // All other warnings that contain a path are checksum failures. Their routine name varies between versions.
     if (routine !== SKIPPED_LINK_ROUTINE) this.#corrupt.add(normalize(path));
     else if (isRequiredPath(path))
-      throw new CloneRefused(
+      throw new Failure(
+        "clone_refused",
         `${normalize(path)} on the source is a symbolic link, which PostgreSQL omits from base backups. Hint: ` +
           "stop the source node, replace the link with the directory itself, and start the node again.",
       );

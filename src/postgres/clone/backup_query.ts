@@ -1,12 +1,13 @@
 import { closeSync, openSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import type { Connection, Submittable } from "pg";
+import { Failure } from "../../core/failure.js";
 import { parseLsn } from "../../core/wal/lsn.js";
 import { tablespaceLink, WAL_LINK } from "../data_directory/external_dirs.js";
 import type { BackupRange } from "../data_replacement/clone_marker.js";
 import type { CloneLocation } from "./clone_locations.js";
 import { CloneWriter } from "./clone_writer.js";
-import { TarDamaged, TarReader } from "./tar.js";
+import { TarReader } from "./tar.js";
 
 /** One CopyData message of BASE_BACKUP. https://www.postgresql.org/docs/current/protocol-replication.html */
 export type BackupMessage =
@@ -27,7 +28,8 @@ export function parseBackupMessage(bytes: Buffer): BackupMessage {
     case ARCHIVE: {
       const nameEnd = body.indexOf(0);
       const pathEnd = body.indexOf(0, nameEnd + 1);
-      if (nameEnd < 0 || pathEnd < 0) throw new TarDamaged("base backup contains an archive without a name");
+      if (nameEnd < 0 || pathEnd < 0)
+        throw new Failure("TAR_DAMAGED", "base backup contains an archive without a name");
       return {
         kind: "archive",
         name: body.toString("utf8", 0, nameEnd),
@@ -39,10 +41,11 @@ export function parseBackupMessage(bytes: Buffer): BackupMessage {
     case DATA:
       return { kind: "data", bytes: body };
     case PROGRESS:
-      if (body.length !== 8) throw new TarDamaged(`base backup progress message has invalid length ${body.length}`);
+      if (body.length !== 8)
+        throw new Failure("TAR_DAMAGED", `base backup progress message has invalid length ${body.length}`);
       return { kind: "progress", bytes: body.readBigInt64BE(0) };
     default:
-      throw new TarDamaged(`base backup contains unknown message type ${bytes[0] ?? "(none)"}`);
+      throw new Failure("TAR_DAMAGED", `base backup contains unknown message type ${bytes[0] ?? "(none)"}`);
   }
 }
 
@@ -132,7 +135,7 @@ export class BackupQuery implements Submittable {
   handleReadyForQuery(): void {
     if (this.#failed) return;
     try {
-      if (this.#locations === null) throw new TarDamaged("base backup ended before its first file");
+      if (this.#locations === null) throw new Failure("TAR_DAMAGED", "base backup ended before its first file");
       this.#endArchive();
       this.#settle.done(this.#readEnds());
     } catch (error) {
@@ -178,7 +181,7 @@ export class BackupQuery implements Submittable {
     const oid = tablespaceOf(archive);
     if (oid === null) return new CloneWriter({ root: this.#options.dir, walRoot: rootOf(WAL_LINK), written });
     const root = rootOf(tablespaceLink(oid));
-    if (root === null) throw new TarDamaged(`base backup contains unexpected tablespace ${oid}`);
+    if (root === null) throw new Failure("TAR_DAMAGED", `base backup contains unexpected tablespace ${oid}`);
     return new CloneWriter({ root, walRoot: null, written });
   }
 
@@ -232,6 +235,7 @@ export class BackupQuery implements Submittable {
 function tablespaceOf(archive: string): string | null {
   if (archive === BASE_ARCHIVE) return null;
   const oid = TABLESPACE_ARCHIVE.exec(archive)?.[1];
-  if (oid === undefined) throw new TarDamaged(`base backup contains unknown archive ${JSON.stringify(archive)}`);
+  if (oid === undefined)
+    throw new Failure("TAR_DAMAGED", `base backup contains unknown archive ${JSON.stringify(archive)}`);
   return oid;
 }

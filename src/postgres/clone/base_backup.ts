@@ -5,6 +5,7 @@ import { constants } from "node:fs";
 import { access, mkdir, rename, rm, symlink } from "node:fs/promises";
 import { dirname, extname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
+import { Failure, type FailureOptions } from "../../core/failure.js";
 import { KEEP_FREE_BYTES } from "../../platform/disk_space.js";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { errorMessage } from "../../platform/errors.js";
@@ -59,18 +60,13 @@ export interface BaseBackupOptions {
   readonly warn?: (message: string, cause: unknown) => void;
 }
 
-/** The clone failed and its directory was removed. The message contains the cause and a hint. */
-export class CloneFailed extends Error {
-  override readonly name = "CloneFailed";
+/** The clone failed and its directory was removed. */
+export class CloneFailed extends Failure {
   /** True if the source reported corrupt pages. Another node may have intact copies. */
   sourceIsCorrupt = false;
 
-  constructor(
-    message: string,
-    options?: ErrorOptions,
-    readonly code = "clone_failed",
-  ) {
-    super(message, options);
+  constructor(reason: string, options?: FailureOptions, code = "clone_failed") {
+    super(code, reason, options);
   }
 }
 

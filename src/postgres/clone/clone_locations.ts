@@ -9,6 +9,7 @@
 import { access, constants, mkdir, readdir, symlink } from "node:fs/promises";
 import { userInfo } from "node:os";
 import { dirname, isAbsolute, join } from "node:path";
+import { Failure } from "../../core/failure.js";
 import { privileged } from "../../platform/deployment.js";
 import { hasCode } from "../../platform/errors.js";
 import { shellQuote } from "../../platform/shell_quote.js";
@@ -17,7 +18,6 @@ import { isTablespaceVersionDir } from "../data_directory/missing_disks.js";
 import { directoryKeyAt, tablespacesOfOtherServers } from "../data_directory/other_postgres.js";
 import { isTablespacesDir } from "../data_replacement/clone_marker.js";
 import { isStaged, stagedName } from "../data_replacement/part_exchange.js";
-import { CloneRefused } from "./clone_refused.js";
 
 /** A tablespace as listed by the source. */
 export interface SourceTablespace {
@@ -57,7 +57,7 @@ export async function createCloneLocations(
   const candidates = await Array.fromAsync(tablespaces, (tablespace) => chooseLocation(layout, tablespace, busy));
   // Report all problems at once, since the next attempt may be minutes away.
   const refused = candidates.flatMap((location) => ("refused" in location ? [location.refused] : []));
-  if (refused.length > 0) throw new CloneRefused(refused.join("; "));
+  if (refused.length > 0) throw new Failure("clone_refused", refused.join("; "));
   const locations = [...(wal === null ? [] : [wal]), ...candidates.filter((location) => "root" in location)];
   await mkdir(join(layout.cloneDir, "pg_tblspc"), { recursive: true, mode: 0o700 });
   for (const { link, path, root } of locations) {
@@ -76,7 +76,7 @@ export function planWal(layout: CloneLayout): CloneLocation | null {
 /** For a backup tool, which creates the link itself. */
 export async function planTablespace(layout: CloneLayout, tablespace: SourceTablespace): Promise<CloneLocation> {
   const location = await chooseLocation(layout, tablespace, await tablespacesOfOtherServers(layout.replaces));
-  if ("refused" in location) throw new CloneRefused(location.refused);
+  if ("refused" in location) throw new Failure("clone_refused", location.refused);
   return location;
 }
 

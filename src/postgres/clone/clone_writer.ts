@@ -1,10 +1,10 @@
 import { closeSync, mkdirSync, openSync, writeSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { DiskSpaceError } from "../../platform/disk_space.js";
+import { Failure } from "../../core/failure.js";
 import { hasCode } from "../../platform/errors.js";
 import { WAL_LINK } from "../data_directory/external_dirs.js";
-import { TarDamaged, type TarSink } from "./tar.js";
+import type { TarSink } from "./tar.js";
 
 const DIRECTORY_MODE = 0o700;
 const FILE_MODE = 0o600;
@@ -45,7 +45,7 @@ export class CloneWriter implements TarSink {
   /** Tablespace links already exist and point to this node's own locations. */
   link(name: string): void {
     if (!TABLESPACE_LINK.test(name))
-      throw new TarDamaged(`base backup contains symbolic link ${name}, which is not a tablespace`);
+      throw new Failure("TAR_DAMAGED", `base backup contains symbolic link ${name}, which is not a tablespace`);
   }
 
   fileStart(name: string): void {
@@ -61,7 +61,8 @@ export class CloneWriter implements TarSink {
     try {
       for (let at = 0; at < chunk.length;) at += writeSync(fd, chunk, at);
     } catch (cause) {
-      if (hasCode(cause, "ENOSPC")) throw new DiskSpaceError(dirname(path), "the disk is full");
+      if (hasCode(cause, "ENOSPC"))
+        throw new Failure("ENOSPC", `not enough disk space in ${dirname(path)}: ${"the disk is full"}`);
       throw cause;
     }
   }

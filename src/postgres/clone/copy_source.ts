@@ -1,6 +1,7 @@
 import { dirname } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Client } from "pg";
+import { Failure } from "../../core/failure.js";
 import type { Lsn } from "../../core/wal/lsn.js";
 import { checkDiskSpace } from "../../platform/disk_space.js";
 import { errorMessage, hasCode } from "../../platform/errors.js";
@@ -16,7 +17,6 @@ import { BackupNotices } from "./backup_notices.js";
 import { BackupQuery, type BackupTablespace } from "./backup_query.js";
 import type { ChildMessage, CopyResult, StartBackup } from "./base_backup_protocol.js";
 import { type CloneLocation, createCloneLocations } from "./clone_locations.js";
-import { CloneRefused } from "./clone_refused.js";
 import { syncAll } from "./clone_writer.js";
 import { readSenderState, terminateSender } from "./sender_state.js";
 import { NETWORK_STALLED, SenderWatch, SOURCE_STALLED } from "./sender_watch.js";
@@ -159,7 +159,8 @@ async function checkVersion(client: Client, major: number): Promise<void> {
   );
   const source = Math.trunc(Number(rows[0]?.server_version_num) / 10_000);
   if (source === major) return;
-  throw new CloneRefused(
+  throw new Failure(
+    "clone_refused",
     `the source runs PostgreSQL ${source}, but this node has PostgreSQL ${major}. Hint: install PostgreSQL ` +
       `${source} on this node, or set postgres.bin_dir to its directory.`,
   );

@@ -7,10 +7,11 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import type { Client } from "pg";
+import { Failure, isFailure } from "../../core/failure.js";
 import { contains } from "../../core/wal/history.js";
 import { parseLsn } from "../../core/wal/lsn.js";
 import { comparePositions, formatPosition, type Position, type Term } from "../../core/wal/position.js";
-import { CodedError, hasCode } from "../../platform/errors.js";
+import { hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/process/os_user.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { parseHistoryFile, readHistory } from "../data_directory/history_file.js";
@@ -19,7 +20,7 @@ import { findRecoveryEnd } from "../data_directory/wal_end.js";
 import { requireResponse } from "../session/deadline.js";
 import type { Source } from "../session/sources.js";
 import { connectToLeader, queryReplicationRow } from "../wal_stream/leader_client.js";
-import { PgWalSink, WalNotStored } from "../wal_stream/pg_wal_sink.js";
+import { PgWalSink } from "../wal_stream/pg_wal_sink.js";
 import { streamWal, WAL_REMOVED } from "../wal_stream/stream.js";
 import { alongHistory, type LeaderHistory, segmentStartOf } from "./along_history.js";
 import { cleanHistoryFiles, removeRecoverySettings } from "./history_files.js";
@@ -97,7 +98,7 @@ export async function readWalEnd(dataDir: string): Promise<Position> {
 export async function checkContained(dataDir: string, position: Position, leader: LeaderState): Promise<void> {
   const { systemIdentifier } = await readControlData(dataDir);
   if (systemIdentifier !== leader.systemIdentifier)
-    throw new CodedError(
+    throw new Failure(
       "foreign_data",
       `${dataDir} has system identifier ${systemIdentifier}, but the leader has ${leader.systemIdentifier}`,
     );
@@ -108,7 +109,7 @@ export async function checkContained(dataDir: string, position: Position, leader
   const isSame =
     own.kind === "missing" || (own.kind === "history" && isDeepStrictEqual(own.history.ancestors, expected));
   if (!isSame || !contains(leader.history, position) || comparePositions(position, leader.flushed) > 0)
-    throw new CodedError(
+    throw new Failure(
       "not_in_history",
       `WAL position ${formatPosition(position)} of ${dataDir} is not in the leader's timeline history`,
     );
@@ -165,7 +166,7 @@ async function streamUntil(leader: LeaderServer, state: LeaderState, options: Ap
         (cause: unknown) => cause,
       );
       leader.signal.throwIfAborted();
-      if (error instanceof WalNotStored) throw error;
+      if (isFailure(error, "WAL_NOT_STORED")) throw error;
       // A later segment may exist under another timeline's name.
       if (isDone() || segmentStartOf(sink) > from) continue;
       if (hasCode(error, WAL_REMOVED) || ++failures === ATTEMPTS)

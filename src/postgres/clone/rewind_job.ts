@@ -8,11 +8,11 @@
 
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { Failure } from "../../core/failure.js";
 import { initialCopyProgress } from "../../core/messages/postgres_facts.js";
 import type { SlotOwner } from "../../core/ruleset/slot_owner.js";
 import { conflictingTimeline, type History } from "../../core/wal/history.js";
 import type { Term } from "../../core/wal/position.js";
-import { CodedError } from "../../platform/errors.js";
 import { childEnvironment } from "../../platform/process/child_environment.js";
 import { runProgram } from "../../platform/process/run_program.js";
 import { noteProgress } from "../../platform/progress.js";
@@ -280,7 +280,7 @@ export async function checkRewindable(dataDir: string, source: History): Promise
   // pg_rewind itself fails without a valid file.
   const timeline = own.kind === "history" ? conflictingTimeline(own.history, source) : null;
   if (timeline !== null)
-    throw new CodedError(
+    throw new Failure(
       "history_forked",
       `could not rewind: timeline ${timeline} of ${dataDir} is not the source's timeline ${timeline}`,
     );

@@ -1,5 +1,6 @@
 /** Decides when a silent base backup has stalled, and names the cause. */
-import { CodedError, errorMessage } from "../../platform/errors.js";
+import { Failure } from "../../core/failure.js";
+import { errorMessage } from "../../platform/errors.js";
 import type { ProgressWatch } from "../../platform/progress.js";
 import type { SenderState } from "./sender_state.js";
 
@@ -49,11 +50,11 @@ export class SenderWatch implements ProgressWatch {
 
   readonly stalled = (limitMs: number): Error => {
     const silence = `no data has arrived for ${Math.round(limitMs / 1000)} s`;
-    if (this.state === "blocked") return new CodedError(NETWORK_STALLED, `the source is sending, but ${silence}`);
+    if (this.state === "blocked") return new Failure(NETWORK_STALLED, `the source is sending, but ${silence}`);
     const detail =
       this.state === null
         ? `the source could not be queried (${this.queryError})`
         : `the source's walsender ${this.state === "gone" ? "has exited" : "is not sending"}`;
-    return new CodedError(SOURCE_STALLED, `${silence}, and ${detail}`);
+    return new Failure(SOURCE_STALLED, `${silence}, and ${detail}`);
   };
 }

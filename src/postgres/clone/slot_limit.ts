@@ -2,9 +2,10 @@
  * Finds out whether a clone was ended because its slot retained too much WAL. The source sends no error to a client
  * that is not reading fast enough, so the connection only closes.
  */
+
 import type { Client } from "pg";
+import { Failure } from "../../core/failure.js";
 import { type Lsn, parseLsn } from "../../core/wal/lsn.js";
-import { CodedError } from "../../platform/errors.js";
 import { formatMegabytes, MB } from "../../platform/format.js";
 import { requireResponse } from "../session/deadline.js";
 
@@ -21,7 +22,7 @@ export async function readSlotStart(client: Client, slot: string): Promise<Lsn> 
 }
 
 /** @param client a new replication connection to the source. @returns null if the slot was within the limit. */
-export async function checkSlotLimit(client: Client, slotStart: Lsn): Promise<CodedError | null> {
+export async function checkSlotLimit(client: Client, slotStart: Lsn): Promise<Failure | null> {
   const { xlogpos } = await firstRow<{ xlogpos: string }>(client, "IDENTIFY_SYSTEM");
   const { max_slot_wal_keep_size: limit = "" } = await firstRow<{ max_slot_wal_keep_size: string }>(
     client,
@@ -31,7 +32,7 @@ export async function checkSlotLimit(client: Client, slotStart: Lsn): Promise<Co
   const [, amount, unit = "M"] = /^(\d+)(?:([MGT])B)?$/.exec(limit) ?? [];
   const retained = Number(parseLsn(xlogpos ?? "") - slotStart);
   if (amount === undefined || retained <= Number(amount) * MB * 1024 ** "MGT".indexOf(unit)) return null;
-  return new CodedError(
+  return new Failure(
     SLOT_LIMIT_EXCEEDED,
     `the source has written ${formatMegabytes(retained)} of WAL during the clone, and retains at most ${limit} for it`,
   );

@@ -1,3 +1,5 @@
+import { Failure } from "../../core/failure.js";
+
 /**
  * Parses the tar archives of BASE_BACKUP as they arrive. The parser is synchronous, because an asynchronous one was
  * four times slower. Each chunk is passed to the sink immediately and never retained, because `pg` reuses its buffer.
@@ -10,10 +12,6 @@ export interface TarSink {
   fileStart(name: string, sizeBytes: number): void;
   data(chunk: Buffer): void;
   fileEnd(): void;
-}
-
-export class TarDamaged extends Error {
-  override readonly name = "TarDamaged";
 }
 
 const BLOCK_BYTES = 512;
@@ -48,10 +46,10 @@ export class TarReader {
     }
   }
 
-  /** @throws TarDamaged if the archive ends within an entry. */
+  /** @throws Failure `TAR_DAMAGED` if the archive ends within an entry. */
   end(): void {
     if (this.#inFile || this.#paddingLeft > 0 || this.#headerBytes > 0)
-      throw new TarDamaged("tar archive is truncated");
+      throw new Failure("TAR_DAMAGED", "tar archive is truncated");
   }
 
   #readFile(bytes: Buffer): number {
@@ -92,7 +90,7 @@ export class TarReader {
     if (type === TYPE_DIRECTORY) this.#sink.directory(name);
     else if (type === TYPE_LINK) this.#sink.link(name, readString(header, 157, NAME_BYTES));
     else if (type === TYPE_FILE || type === TYPE_FILE_OLD) this.#startFile(name, sizeBytes);
-    else throw new TarDamaged(`tar entry ${name} has unexpected type ${JSON.stringify(type)}`);
+    else throw new Failure("TAR_DAMAGED", `tar entry ${name} has unexpected type ${JSON.stringify(type)}`);
   }
 
   #startFile(name: string, sizeBytes: number): void {
@@ -108,7 +106,7 @@ export class TarReader {
 function safeName(raw: string): string {
   const parts = raw.split("/").filter((part) => part !== "" && part !== ".");
   if (raw.startsWith("/") || parts.includes(".."))
-    throw new TarDamaged(`tar entry ${JSON.stringify(raw)} points outside the target directory`);
+    throw new Failure("TAR_DAMAGED", `tar entry ${JSON.stringify(raw)} points outside the target directory`);
   return parts.join("/");
 }
 
@@ -122,11 +120,13 @@ function readString(header: Buffer, offset: number, bytes: number): string {
 function readNumber(header: Buffer, offset: number, bytes: number): number {
   if (((header[offset] ?? 0) & 0x80) !== 0) {
     const value = header.readBigUInt64BE(offset + bytes - 8);
-    if (value > BigInt(Number.MAX_SAFE_INTEGER)) throw new TarDamaged(`tar entry is too large: ${value} bytes`);
+    if (value > BigInt(Number.MAX_SAFE_INTEGER))
+      throw new Failure("TAR_DAMAGED", `tar entry is too large: ${value} bytes`);
     return Number(value);
   }
   const digits = readString(header, offset, bytes).trim();
-  if (!/^[0-7]+$/.test(digits)) throw new TarDamaged(`tar header contains invalid number ${JSON.stringify(digits)}`);
+  if (!/^[0-7]+$/.test(digits))
+    throw new Failure("TAR_DAMAGED", `tar header contains invalid number ${JSON.stringify(digits)}`);
   return Number.parseInt(digits, 8);
 }
 
@@ -136,5 +136,5 @@ function verifyChecksum(header: Buffer): void {
     if (offset < CHECKSUM_OFFSET || offset >= CHECKSUM_OFFSET + CHECKSUM_BYTES) sum += header[offset] ?? 0;
   }
   if (readNumber(header, CHECKSUM_OFFSET, CHECKSUM_BYTES) !== sum)
-    throw new TarDamaged("tar header has an incorrect checksum");
+    throw new Failure("TAR_DAMAGED", "tar header has an incorrect checksum");
 }

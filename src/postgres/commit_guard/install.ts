@@ -1,9 +1,11 @@
 /** Builds the module with PGXS, tests it and installs it, for `quorate commit-guard`. */
+
 import { access, chmod, constants, copyFile, mkdtemp, readFile, rename, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { Failure } from "../../core/failure.js";
 import { syncDirectory, syncFile } from "../../platform/durable_files.js";
-import { CodedError, errorMessage } from "../../platform/errors.js";
+import { errorMessage } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
 import { chooseOsUser } from "../../platform/process/os_user.js";
 import { programOutput, runProgram } from "../../platform/process/run_program.js";
@@ -41,7 +43,7 @@ export async function installCommitGuard(entryPoint: string, binDir: string | nu
     const built = await buildCommitGuard(join(dirname(entryPoint), "../commit_guard"), binaries, work);
     const path = await modulePath(binaries);
     await access(dirname(path), constants.W_OK).catch((error: unknown) => {
-      throw new CodedError("not_writable", errorMessage(error), { hint: "run the command as the directory's owner" });
+      throw new Failure("not_writable", errorMessage(error), { hint: "run the command as the directory's owner" });
     });
     // The temporary directory may be mounted with noexec.
     const candidate = `${path}.${process.pid}`;
@@ -51,7 +53,7 @@ export async function installCommitGuard(entryPoint: string, binDir: string | nu
       const test = [entryPoint, "commit-guard", "test", candidate, "--bin-dir", binaries.binDir];
       const { failure, stderr } = await runProgram(process.execPath, test);
       if (failure !== null)
-        throw new CodedError("commit_guard_failed", stderr.trim() || `the test failed with ${failure}`);
+        throw new Failure("commit_guard_failed", stderr.trim() || `the test failed with ${failure}`);
       const changed = !(await exists(path)) || !(await readFile(path)).equals(await readFile(candidate));
       await syncFile(candidate);
       // Writing into the file would crash a server that has loaded it.
@@ -79,11 +81,11 @@ export async function buildCommitGuard(
     await access(join(await pgConfig(binaries, "--includedir-server"), "postgres.h"));
     await programOutput("make", ["-s", `PG_CONFIG=${join(binDir, "pg_config")}`, ...variables], { cwd: dir });
   } catch (error) {
-    throw new CodedError("build_failed", errorMessage(error).trim(), {
+    throw new Failure("build_failed", errorMessage(error).trim(), {
       hint:
         `install gcc, make and postgresql-server-dev-${major} (Debian, Ubuntu), or ` +
         `gcc, make, redhat-rpm-config and postgresql${major}-devel (RHEL)`,
-      hintOnOwnLine: true,
+      layout: "own_line",
     });
   }
   return join(dir, `${MODULE_NAME}.so`);

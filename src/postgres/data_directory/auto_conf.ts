@@ -1,7 +1,7 @@
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
+import { Failure } from "../../core/failure.js";
 import { writeFileDurably } from "../../platform/durable_files.js";
-import { CodedError } from "../../platform/errors.js";
 import { ifExists, readIfExists } from "../../platform/exists.js";
 import { Mutex } from "../../platform/mutex.js";
 import type { OsUser } from "../../platform/process/os_user.js";
@@ -130,7 +130,7 @@ export function parseAutoConf(text: string): Record<string, string> {
 
 function quote(name: string, value: string): string {
   if (/[\n\r\0]/.test(value))
-    throw new CodedError("multiline_value", `the value of ${name} in ${FILE} must be a single line`, {
+    throw new Failure("multiline_value", `the value of ${name} in ${FILE} must be a single line`, {
       hint: "remove the line break",
     });
   return `'${value.replaceAll("\\", "\\\\").replaceAll("'", "''")}'`;

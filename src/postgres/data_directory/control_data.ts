@@ -1,10 +1,11 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { Failure } from "../../core/failure.js";
 import { RECLONE_HINT } from "../../core/hints.js";
 import type { Lsn } from "../../core/wal/lsn.js";
 import type { Term } from "../../core/wal/position.js";
-import { CodedError, errorMessage, hasCode } from "../../platform/errors.js";
+import { errorMessage, hasCode } from "../../platform/errors.js";
 import { SUPPORTED_MAJORS, VERSIONS } from "../versions.js";
 import { crc32c } from "./crc32c.js";
 
@@ -93,7 +94,7 @@ export async function readControlData(dataDir: string): Promise<ControlData> {
     const bytes = await readFile(path).catch((cause: unknown) => {
       if (!hasCode(cause, "ENOENT")) throw cause;
       const hint = `check that the disk is mounted. For a node that has lost this file: ${RECLONE_HINT}`;
-      throw new CodedError("ENOENT", `could not read ${path}: the file does not exist`, { hint, cause });
+      throw new Failure("ENOENT", `could not read ${path}: the file does not exist`, { hint, cause });
     });
     try {
       return parseControlData(bytes);
@@ -128,17 +129,15 @@ export function parseControlData(bytes: Buffer): ControlData {
   const version = bytes.length >= 12 ? bytes.readUInt32LE(OFFSET.controlVersion) : 0;
   const traits = VERSIONS.find(({ control }) => control.version === version);
   if (traits === undefined || bytes.length < traits.control.crc + 4) {
-    throw new CodedError("unsupported_control_version", `unsupported pg_control version ${version}`, {
+    throw new Failure("unsupported_control_version", `unsupported pg_control version ${version}`, {
       hint: `use a data directory of a released PostgreSQL ${SUPPORTED_MAJORS}`,
     });
   }
   const layout = traits.control;
   if (crc32c(bytes.subarray(0, layout.crc)) !== bytes.readUInt32LE(layout.crc)) {
-    throw new CodedError(
-      "control_checksum_mismatch",
-      "incorrect checksum in pg_control: the data directory is damaged",
-      { hint: RECLONE_HINT },
-    );
+    throw new Failure("control_checksum_mismatch", "incorrect checksum in pg_control: the data directory is damaged", {
+      hint: RECLONE_HINT,
+    });
   }
   const state = STATES[bytes.readUInt32LE(OFFSET.state)];
   if (state === undefined) throw new Error(`unknown database state ${bytes.readUInt32LE(OFFSET.state)} in pg_control`);

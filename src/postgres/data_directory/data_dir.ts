@@ -1,7 +1,8 @@
 import { access, readFile, realpath, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
+import { Failure } from "../../core/failure.js";
 import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js";
-import { CodedError, hasCode } from "../../platform/errors.js";
+import { hasCode } from "../../platform/errors.js";
 import { ifExists, listDirectory } from "../../platform/exists.js";
 import type { OsUser } from "../../platform/process/os_user.js";
 import { linkTarget, WAL_LINK } from "./external_dirs.js";
@@ -30,7 +31,7 @@ export async function hasDataOrIsEmpty(dataDir: string): Promise<boolean> {
         "on the parent directory.",
     );
   if (!present && entries.length > 0) {
-    throw new CodedError(
+    throw new Failure(
       "not_a_data_directory",
       `${dataDir} is not empty and is not a PostgreSQL data directory (contains ${entries.slice(0, 3).join(", ")})`,
       { hint: "change data_dir, or move these files away" },
@@ -50,7 +51,7 @@ export async function realDataDir(path: string): Promise<string> {
   try {
     return await realpath(path);
   } catch (cause) {
-    throw new CodedError("dangling_link", `${path} is a symbolic link to ${target}, which does not exist`, {
+    throw new Failure("dangling_link", `${path} is a symbolic link to ${target}, which does not exist`, {
       hint: "mount its disk, or remove the link",
       cause,
     });

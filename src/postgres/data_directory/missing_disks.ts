@@ -5,8 +5,9 @@
 
 import { access, constants, mkdir, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { Failure } from "../../core/failure.js";
 import { privileged } from "../../platform/deployment.js";
-import { CodedError, hasCode } from "../../platform/errors.js";
+import { hasCode } from "../../platform/errors.js";
 import { exists, readIfExists } from "../../platform/exists.js";
 import { chownToUser, type OsUser } from "../../platform/process/os_user.js";
 import { shellQuote } from "../../platform/shell_quote.js";
@@ -29,7 +30,7 @@ export async function checkDisksMounted(dataDir: string): Promise<void> {
   if ((await readdir(dataDir)).includes("backup_label")) return;
   const missing = await findMissingDisk(dataDir);
   if (missing === null) return;
-  const error = new CodedError("disk_missing", `could not start PostgreSQL: ${missing.reason}`, { hint: missing.hint });
+  const error = new Failure("disk_missing", `could not start PostgreSQL: ${missing.reason}`, { hint: missing.hint });
   // Unless it is a link, an empty pg_wal is usually the result of `rm -r pg_wal/*`, which a clone repairs.
   const isEmptied = missing.isAbsent && missing.path === join(dataDir, WAL_LINK) && (await exists(missing.path));
   throw isEmptied ? new DamagedWal("pg_wal is empty", error) : error;

@@ -2,10 +2,12 @@
  * Finds the directories of the other servers on this host. Their disks may hang, and even reading a directory can then block,
  * because it updates the access time. So no access to them is synchronous.
  */
+
 import type { Stats } from "node:fs";
 import { readdir, readlink, stat } from "node:fs/promises";
 import { dirname, isAbsolute, join } from "node:path";
-import { CodedError, hasCode } from "../../platform/errors.js";
+import { Failure } from "../../core/failure.js";
+import { hasCode } from "../../platform/errors.js";
 import { Mutex } from "../../platform/mutex.js";
 import { withTimeout } from "../../platform/polling.js";
 import { listNamed } from "../../platform/process/proc_table.js";
@@ -53,7 +55,7 @@ export function tablespacesOfOtherServers(
   const result = scans.run(async () => (hasExpired ? new Set<string>() : scan(dataDir, otherLinks)));
   return withTimeout(result, SCAN_TIMEOUT_MS, () => {
     hasExpired = true;
-    throw new CodedError(
+    throw new Failure(
       "other_server_hangs",
       "could not list the tablespaces of the PostgreSQL servers on this host: a disk does not respond",
       { hint: "repair the disk, or stop the server that uses it" },
@@ -111,7 +113,7 @@ export async function resolveInRoot(root: string, path: string, linksLeft = LINK
       resolved = `${resolved}/${name}`;
       continue;
     }
-    if (linksLeft === 0) throw new CodedError("too_many_links", `too many levels of symbolic links in ${path}`);
+    if (linksLeft === 0) throw new Failure("too_many_links", `too many levels of symbolic links in ${path}`);
     const rest = names.slice(index + 1).join("/");
     return resolveInRoot(root, `${isAbsolute(target) ? "" : resolved}/${target}/${rest}`, linksLeft - 1);
   }

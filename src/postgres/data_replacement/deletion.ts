@@ -2,10 +2,10 @@
 
 import { mkdir, rm } from "node:fs/promises";
 import { basename, join } from "node:path";
+import { Failure } from "../../core/failure.js";
 import type { Deletion, NodeDataDeletion } from "../../core/retention/facts.js";
 import { whyKeep } from "../../core/retention/rule.js";
 import { syncDirectory } from "../../platform/durable_files.js";
-import { CodedError } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
 import { keptPath } from "./kept_data.js";
 import { discardOldExternalDirs } from "./part_exchange.js";
@@ -17,10 +17,10 @@ export const REMOVING = ".removing";
 const DATA_ENTRIES = ["pgdata", "pgdata.clone", "pgdata.old", "pgdata.swap"];
 const WITNESS_ENTRIES = ["wal", "wal.new", "wal.old"];
 
-/** @throws CodedError with the rule's refusal. */
+/** @throws Failure with the rule's refusal. */
 export function requireDeletable(deletion: Deletion): void {
   const refusal = whyKeep(deletion);
-  if (refusal !== null) throw new CodedError(refusal.code, refusal.reason, { hint: refusal.nextStep });
+  if (refusal !== null) throw new Failure(refusal.code, refusal.reason, { hint: refusal.nextStep });
 }
 
 /**

@@ -8,10 +8,12 @@
  * - `quorate_damaged` and `quorate_discarded.*` hold old contents that only an operator deletes.
  * - `quorate_restored.*` holds the contents of a restored copy, and `quorate_upgrade` those of the next major version.
  */
+
 import { mkdir, rename, rm, rmdir, symlink } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { Failure } from "../../core/failure.js";
 import { syncDirectory } from "../../platform/durable_files.js";
-import { CodedError, hasCode } from "../../platform/errors.js";
+import { hasCode } from "../../platform/errors.js";
 import { listDirectory } from "../../platform/exists.js";
 import { chownToUser, type OsUser } from "../../platform/process/os_user.js";
 import { type ExternalDir, linkTarget, listExternalDirs, WAL_LINK } from "../data_directory/external_dirs.js";
@@ -95,14 +97,12 @@ export interface ExchangeOptions {
 export async function checkNoForeignData(dataDir: string, { link, path }: ExternalDir, oldPart: string): Promise<void> {
   const names = await listDirectory(path);
   if (names.includes(oldPart))
-    throw new CodedError(
-      "old_data_exists",
-      `${join(path, oldPart)} already exists and may be the only copy of its data`,
-      { hint: "move it away or delete it" },
-    );
+    throw new Failure("old_data_exists", `${join(path, oldPart)} already exists and may be the only copy of its data`, {
+      hint: "move it away or delete it",
+    });
   const linked = (await listExternalDirs(dataDir)).some((part) => part.path === path);
   if (!linked && names.some((name) => isContent(link, name)))
-    throw new CodedError("tablespace_in_use", `another node has written to ${path} since the clone began`, {
+    throw new Failure("tablespace_in_use", `another node has written to ${path} since the clone began`, {
       hint: "give each node its own directory",
     });
 }

@@ -6,6 +6,7 @@
 import { rename, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import * as z from "zod";
+import { Failure } from "../../core/failure.js";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { hasCode } from "../../platform/errors.js";
 import { exists, listDirectory } from "../../platform/exists.js";
@@ -44,11 +45,6 @@ export interface SwapPaths {
   readonly oldPart?: string;
 }
 
-/** The swap was refused, or the directories are inconsistent with its marker. No data was deleted. */
-export class SwapRefused extends Error {
-  override readonly name = "SwapRefused";
-}
-
 /**
  * Replaces the data directory with the clone, keeping the old data in `oldDir`. PostgreSQL must be stopped.
  *
@@ -67,7 +63,8 @@ export async function swap(paths: SwapPaths & { readonly user: OsUser }): Promis
   await checkNoSwapPending(dataDir);
   const clone = await readCloneMarker(cloneDir);
   if (clone.kind !== "complete" || !(await exists(cloneDir))) {
-    throw new SwapRefused(
+    throw new Failure(
+      "SWAP_REFUSED",
       `${cloneDir} is not a complete clone (marker: ${clone.kind}). The data directory is unchanged, and the node ` +
         "must be cloned again.",
     );
@@ -81,13 +78,19 @@ export async function swapDirectory(paths: SwapPaths & { readonly user: OsUser }
   const { dataDir, cloneDir } = resolvePaths(paths);
   await checkNoSwapPending(dataDir);
   if (!(await exists(join(cloneDir, "PG_VERSION"))))
-    throw new SwapRefused(`${cloneDir} is not a PostgreSQL data directory. The node's data directory is unchanged.`);
+    throw new Failure(
+      "SWAP_REFUSED",
+      `${cloneDir} is not a PostgreSQL data directory. The node's data directory is unchanged.`,
+    );
   await beginSwap(paths, await listSubdirectories(cloneDir));
 }
 
 async function checkNoSwapPending(dataDir: string): Promise<void> {
   if ((await readSwapMarker(dataDir)) !== null)
-    throw new SwapRefused(`an earlier swap of ${dataDir} with a clone is unfinished and must be completed first`);
+    throw new Failure(
+      "SWAP_REFUSED",
+      `an earlier swap of ${dataDir} with a clone is unfinished and must be completed first`,
+    );
 }
 
 async function beginSwap(
@@ -120,8 +123,9 @@ export async function checkOldDirNotOnlyCopy({
   if ((await exists(oldDir)) && !(await isNonEmpty(dataDir))) throw oldDirExistsError({ dataDir, oldDir });
 }
 
-function oldDirExistsError({ dataDir, oldDir }: Pick<SwapPaths, "dataDir" | "oldDir">): SwapRefused {
-  return new SwapRefused(
+function oldDirExistsError({ dataDir, oldDir }: Pick<SwapPaths, "dataDir" | "oldDir">): Failure {
+  return new Failure(
+    "SWAP_REFUSED",
     `${oldDir} may be the only copy of its data, and the clone needs this path. Hint: run mv ` +
       `${shellQuote(oldDir)} ${shellQuote(`${dataDir}.kept`)}`,
   );
@@ -152,7 +156,8 @@ export async function finishSwap(dataDir: string, user: OsUser): Promise<"nothin
     await renameDurably(cloneDir, data);
   }
   if (!(await exists(data)) || (hadData && !(await exists(oldDir)))) {
-    throw new SwapRefused(
+    throw new Failure(
+      "SWAP_REFUSED",
       `could not complete an interrupted swap with a clone: ${data} or ${oldDir} is missing. Hint: restore the ` +
         `directory, then remove ${swapMarkerPath(data)}.`,
     );
@@ -177,9 +182,12 @@ export async function discardOld(paths: Pick<SwapPaths, "dataDir" | "oldDir">): 
   const oldDir = resolve(paths.oldDir);
   await checkNoSwapPending(dataDir);
   if (dataDir === oldDir || dataDir.startsWith(`${oldDir}/`))
-    throw new SwapRefused(`not removing ${oldDir}: it is or contains the data directory`);
+    throw new Failure("SWAP_REFUSED", `not removing ${oldDir}: it is or contains the data directory`);
   if (!(await isNonEmpty(dataDir)))
-    throw new SwapRefused(`not removing ${oldDir}: it may be the only copy of the data, because ${dataDir} is empty`);
+    throw new Failure(
+      "SWAP_REFUSED",
+      `not removing ${oldDir}: it may be the only copy of the data, because ${dataDir} is empty`,
+    );
   await discardOldExternalDirs(oldDir);
   await rm(oldDir, { recursive: true, force: true });
   await syncDirectory(dirname(oldDir));
@@ -206,7 +214,7 @@ async function readSwapMarker(dataDir: string): Promise<Intent | null> {
   const path = swapMarkerPath(dataDir);
   return readIntactJsonFile(path, INTENT).catch((cause: unknown) => {
     const hint = "Hint: inspect the directories next to it, then remove it manually.";
-    throw new SwapRefused(`could not read swap marker ${path}. ${hint}`, { cause });
+    throw new Failure("SWAP_REFUSED", `could not read swap marker ${path}. ${hint}`, { cause });
   });
 }
 
@@ -222,12 +230,14 @@ export async function renameDurably(from: string, to: string): Promise<void> {
     await rename(from, to);
   } catch (cause) {
     if (hasCode(cause, "EXDEV"))
-      throw new SwapRefused(
+      throw new Failure(
+        "SWAP_REFUSED",
         `could not rename ${from} to ${to}: they are on different file systems. Hint: keep the clone next to the ` +
           "data directory.",
         { cause },
       );
-    throw new SwapRefused(
+    throw new Failure(
+      "SWAP_REFUSED",
       `could not rename ${from} to ${to}. Nothing was deleted. Hint: remove whatever prevents the rename, then ` +
         "restart the sidecar.",
       {

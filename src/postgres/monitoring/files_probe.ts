@@ -2,7 +2,8 @@
 
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { CodedError, errorMessage, hasCode } from "../../platform/errors.js";
+import { Failure } from "../../core/failure.js";
+import { errorMessage, hasCode } from "../../platform/errors.js";
 import type { Instance } from "../server/instance.js";
 import { libraryExists } from "../server/library_path.js";
 import { oneRow } from "../session/runner.js";
@@ -120,13 +121,12 @@ function failure(subject: string, reason: string): Extract<PathResult, { kind: "
 async function checkTablespace(location: string, major: number, waitFor: WaitFor): Promise<void> {
   waitFor(await writeCounterOf(location));
   const versions = (await readdir(location)).filter((name) => name.startsWith(`PG_${major}_`));
-  if (versions.length === 0) throw new CodedError("ENOENT", `${location} has no directory of PostgreSQL ${major}`);
+  if (versions.length === 0) throw new Failure("ENOENT", `${location} has no directory of PostgreSQL ${major}`);
   for (const version of versions) await readdir(join(location, version));
   // A file in the version's directory could make DROP TABLESPACE fail. PostgreSQL itself no longer writes here.
   await probeDirectory(location);
 }
 
 async function checkLibrary(name: string, { library_path: path, libdir }: Row, dataDir: string): Promise<void> {
-  if (!(await libraryExists(name, { path, libdir, dataDir })))
-    throw new CodedError("ENOENT", "the file does not exist");
+  if (!(await libraryExists(name, { path, libdir, dataDir }))) throw new Failure("ENOENT", "the file does not exist");
 }

@@ -1,5 +1,7 @@
 /** Paces the interim receiver's use of the WAL archive, and reports it: design/clones.md#wal-from-the-archive */
+
 import { setTimeout as delay } from "node:timers/promises";
+import { isFailure } from "../../core/failure.js";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
 import { formatLsn, type Lsn } from "../../core/wal/lsn.js";
 import type { Term } from "../../core/wal/position.js";
@@ -13,7 +15,7 @@ import { fetchSegment } from "../clone/archived_wal.js";
 import { inspectLeader } from "../clone/leader_wal.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import { Sources } from "../session/sources.js";
-import { type PgWalSink, WalNotStored } from "../wal_stream/pg_wal_sink.js";
+import type { PgWalSink } from "../wal_stream/pg_wal_sink.js";
 
 /** After this many segments, the leader is asked again. */
 const BATCH_SEGMENTS = 64;
@@ -46,7 +48,7 @@ export class ArchiveSupply {
     try {
       if ((await this.appendBatch(signal)) > 0) return;
     } catch (error) {
-      if (error instanceof WalNotStored) throw error;
+      if (isFailure(error, "WAL_NOT_STORED")) throw error;
       if (signal.aborted) return;
       const text = `could not read missing WAL from the archive: ${errorMessage(error)}`;
       if (text !== this.lastError) this.options.warn(text, error);

@@ -1,5 +1,5 @@
 /** The limits after which an operation is stalled or hung: design/server.md#progress-of-long-operations */
-import { CodedError } from "../../platform/errors.js";
+import { Failure } from "../../core/failure.js";
 import { HAS_PROC, isRunning, listOwnThreads, readProcess } from "../../platform/process/proc_table.js";
 import {
   type ActivityLimits,
@@ -79,7 +79,7 @@ export class HangDetector {
 
   recordHang(kind: string, limitMs: number): Error {
     this.hangs.set(kind, (this.hangs.get(kind) ?? 0) + 1);
-    return new CodedError(
+    return new Failure(
       "operation_hung",
       `PostgreSQL made no progress for ${Math.round(limitMs / 1000)} s and is restarted`,
       { hint: "check the disk and the server log" },

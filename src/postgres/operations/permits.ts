@@ -1,5 +1,5 @@
+import { Failure } from "../../core/failure.js";
 import type { OpId } from "../../core/messages/postgres.js";
-import { CodedError } from "../../platform/errors.js";
 
 interface Waiting {
   readonly permit: () => void;
@@ -38,5 +38,5 @@ export class PromotionPermits {
 }
 
 function shutdownError(): Error {
-  return new CodedError("shutting_down", "the sidecar is shutting down");
+  return new Failure("shutting_down", "the sidecar is shutting down");
 }

@@ -1,9 +1,10 @@
 /** Starts and ends one run of a private server's postmaster. */
+
 import type { SpawnOptions } from "node:child_process";
 import { mkdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { Failure } from "../../core/failure.js";
 import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js";
-import { CodedError } from "../../platform/errors.js";
 import { chownToUser } from "../../platform/process/os_user.js";
 import { identify, type ProcessId } from "../../platform/process/proc_table.js";
 import { startChild } from "../../platform/process/start_child.js";
@@ -47,7 +48,7 @@ export async function endRun(dir: string, postmaster?: ProcessId): Promise<void>
   const running = postmaster ?? (await findPostmaster(dir)) ?? undefined;
   const isKnown = postmaster !== undefined || running === undefined;
   if (!isKnown && (await readStartParameters(dir)).get("cluster_name") !== PRIVATE_CLUSTER_NAME)
-    throw new CodedError("postgres_running", `PostgreSQL is running on ${dir} with PID ${running?.pid}`, {
+    throw new Failure("postgres_running", `PostgreSQL is running on ${dir} with PID ${running?.pid}`, {
       hint: "stop it first",
     });
   // SIGQUIT also ends a restore_command, which SIGKILL would leave running.
@@ -62,7 +63,7 @@ export async function prepareRuns(options: PrivateServerOptions): Promise<void> 
   const { dir, user, binaries } = options;
   const major = Number(await readFile(join(dir, "PG_VERSION"), "utf8"));
   if (major !== binaries.major)
-    throw new CodedError(
+    throw new Failure(
       "major_version_mismatch",
       `${dir} contains data of PostgreSQL ${major}, but ${binaries.binDir} contains PostgreSQL ${binaries.version}`,
       { hint: "set postgres.bin_dir" },

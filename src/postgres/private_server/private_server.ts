@@ -2,13 +2,15 @@
  * A private server runs PostgreSQL on a directory that is not in service, such as a restored backup. It has no TCP port
  * and affects nothing outside that directory: design/backups.md#private-servers
  */
+
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { Failure } from "../../core/failure.js";
 import { lookUp } from "../../core/lookup.js";
 import { formatLsn, type Lsn, maxLsn, parseLsn } from "../../core/wal/lsn.js";
 import type { Position } from "../../core/wal/position.js";
 import { writeFileDurably } from "../../platform/durable_files.js";
-import { CodedError, errorMessage } from "../../platform/errors.js";
+import { errorMessage } from "../../platform/errors.js";
 import { type Deadline, pollUntil, withTimeout } from "../../platform/polling.js";
 import { HAS_PROC, listChildren, signal } from "../../platform/process/proc_table.js";
 import { readTitle } from "../../platform/process/titles.js";
@@ -282,10 +284,10 @@ export class PrivateServer {
       // A fatal error in replay ends all sessions. Its message is the one to report.
       const exit = await withTimeout(this.run.child.exited, 10_000, () => null);
       if (exit !== null) return null;
-      throw new CodedError("private_server_failed", errorMessage(error), { cause: error });
+      throw new Failure("private_server_failed", errorMessage(error), { cause: error });
     }
     if (!row.in_recovery || row.lsn === null)
-      throw new CodedError("private_server_promoted", `PostgreSQL on ${this.options.dir} is no longer in recovery`);
+      throw new Failure("private_server_promoted", `PostgreSQL on ${this.options.dir} is no longer in recovery`);
     return { lsn: parseLsn(row.lsn), lacksWal: row.lacks_wal };
   }
 
@@ -350,8 +352,8 @@ export class PrivateServer {
     return (await readLogPart(this.logFile, LOG_TAIL_BYTES, from)).toString("utf8");
   }
 
-  private async failure(code: string, what: string): Promise<CodedError> {
+  private async failure(code: string, what: string): Promise<Failure> {
     const errors = await readLogErrorsSince(this.logFile, this.run.logFrom);
-    return new CodedError(code, `PostgreSQL on ${this.options.dir} ${what}: ${errors}`);
+    return new Failure(code, `PostgreSQL on ${this.options.dir} ${what}: ${errors}`);
   }
 }

@@ -3,6 +3,7 @@
  * design/promotion.md#stopping-replication and design/promotion.md#the-final-position
  */
 
+import { Failure } from "../../core/failure.js";
 import { RECLONE_HINT } from "../../core/hints.js";
 import type { History } from "../../core/wal/history.js";
 import type { Lsn } from "../../core/wal/lsn.js";
@@ -63,11 +64,6 @@ export interface PositionOptions extends RevokeOptions {
   readonly dataDir: string;
 }
 
-/** The deadline expired or the server's state is inconsistent. The message includes the next step. */
-export class RevokeFailed extends Error {
-  override readonly name = "RevokeFailed";
-}
-
 const POLL_MS = 1;
 /** A single poll could fall between two walreceivers. */
 const EMPTY_POLLS = 3;
@@ -116,7 +112,8 @@ export async function revoke({
     return emptyPolls >= EMPTY_POLLS && reloadObserved ? true : undefined;
   });
   if (done === undefined) {
-    throw new RevokeFailed(
+    throw new Failure(
+      "REVOKE_FAILED",
       `could not stop streaming replication within ${deadlineMs} ms; PostgreSQL must be fenced and restarted as a ` +
         "standby",
     );
@@ -142,7 +139,8 @@ export async function finalPosition({ session, control, dataDir, deadlineMs }: P
     if ((await pauseAndResume({ session, dataDir }, deadline)) !== replayed) continue;
     return { timeline: await timelineOfRecord(dataDir, identity.timeline, replayed), lsn: replayed };
   }
-  throw new RevokeFailed(
+  throw new Failure(
+    "REVOKE_FAILED",
     "could not determine the final WAL position: the standby is still receiving WAL; PostgreSQL must be fenced and " +
       "restarted as a standby",
   );
@@ -228,7 +226,8 @@ export async function replayUntil(
   });
   if (replayed !== undefined) return replayed;
   const lsnText = last?.replayLsn === undefined || last.replayLsn === null ? "unknown" : formatLsn(last.replayLsn);
-  throw new RevokeFailed(
+  throw new Failure(
+    "REVOKE_FAILED",
     `WAL replay has stopped advancing (replay LSN: ${lsnText}, wait event: ${last?.startupWait ?? "none"}). Hint: ` +
       "cancel the queries that conflict with recovery, or retry.",
   );
@@ -266,7 +265,8 @@ async function pauseAndResume(standby: Standby, deadline: ProgressDeadline): Pro
       return pauseState === PAUSED ? true : undefined;
     });
     if (paused === undefined)
-      throw new RevokeFailed(
+      throw new Failure(
+        "REVOKE_FAILED",
         "could not pause WAL replay: the startup process is unresponsive; PostgreSQL must be fenced and restarted " +
           "as a standby",
       );
@@ -285,12 +285,13 @@ export async function timelineOfRecord(dataDir: string, replayed: Term, lsn: Lsn
     case "missing":
       return replayed;
     case "placeholder":
-      throw new RevokeFailed(
+      throw new Failure(
+        "REVOKE_FAILED",
         `could not determine this standby's WAL position: the history file of replayed timeline ${replayed} is a ` +
           `placeholder that lists no parent timeline. Hint: ${RECLONE_HINT}.`,
       );
     case "refused":
-      throw new RevokeFailed(file.reason);
+      throw new Failure("REVOKE_FAILED", file.reason);
   }
 }
 

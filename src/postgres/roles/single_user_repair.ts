@@ -2,11 +2,12 @@
  * Restores the sidecar's role in single-user mode, which needs no role that can log in:
  * design/sessions.md#lockout
  */
+
 import { randomBytes } from "node:crypto";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { escapeLiteral } from "pg";
-import { CodedError } from "../../platform/errors.js";
+import { Failure } from "../../core/failure.js";
 import { postgresEnvironment } from "../../platform/process/child_environment.js";
 import { runProgram } from "../../platform/process/run_program.js";
 import { readControlData } from "../data_directory/control_data.js";
@@ -92,7 +93,7 @@ async function runSingleUser(start: Server, database: string, sql: string, signa
     tailBytes: { stderr: STDERR_BYTES },
   });
   if (failure === null) return stdout;
-  throw new CodedError(
+  throw new Failure(
     "role_not_restored",
     `could not restore role ${SIDECAR_ROLE} in single-user mode (${failure}): ${stderr.trim()}`,
   );

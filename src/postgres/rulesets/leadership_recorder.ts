@@ -1,6 +1,7 @@
+import { Failure } from "../../core/failure.js";
 import type { LeadershipLog } from "../../core/status/leaderships.js";
 import type { TermEvidence } from "../../core/status/term_evidence.js";
-import { CodedError, errorMessage } from "../../platform/errors.js";
+import { errorMessage } from "../../platform/errors.js";
 import type { Instance } from "../server/instance.js";
 import { OPTIONAL_WORK } from "../session/local_connector.js";
 import { readLeadershipLog, recordEvidence } from "./leadership_table.js";
@@ -92,7 +93,7 @@ export class LeadershipRecorder {
     const instance = this.options.instance();
     if (instance === null && this.copy !== null) return this.copy;
     if (instance === null)
-      throw new CodedError("postgres_not_running", "could not read the leadership history: PostgreSQL is not running");
+      throw new Failure("postgres_not_running", "could not read the leadership history: PostgreSQL is not running");
     this.queryRunning = true;
     try {
       const log = await readLeadershipLog(instance.background);

@@ -6,7 +6,7 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { CodedError } from "../../platform/errors.js";
+import { Failure } from "../../core/failure.js";
 import { readIfExists } from "../../platform/exists.js";
 import { pollUntil } from "../../platform/polling.js";
 import type { DataDirProcess, ProcessId } from "../../platform/process/proc_table.js";
@@ -145,7 +145,7 @@ function unkillableError(options: FenceOptions, alive: readonly ProcessId[]): Er
 export async function sweepOrphans(options: FenceOptions): Promise<FenceReport> {
   const postmaster = await findPostmaster(options.dataDir);
   if (postmaster !== null) {
-    throw new CodedError(
+    throw new Failure(
       "postgres_running",
       `PostgreSQL is already running on ${options.dataDir} with PID ${postmaster.pid}`,
       { hint: "stop it first" },

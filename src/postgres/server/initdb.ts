@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { mkdir, readdir, readFile, rename, rm, symlink, writeFile } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
+import { Failure } from "../../core/failure.js";
 import { syncDirectory } from "../../platform/durable_files.js";
-import { CodedError } from "../../platform/errors.js";
 import { listDirectory } from "../../platform/exists.js";
 import { childEnvironment } from "../../platform/process/child_environment.js";
 import type { OsUser } from "../../platform/process/os_user.js";
@@ -114,7 +114,7 @@ async function makeShareDir(options: InitdbOptions, directory: string, shareDir:
 async function refuseUnlessEmpty(dataDir: string): Promise<void> {
   const entries = await listDirectory(dataDir);
   if (entries.length > 0) {
-    throw new CodedError(
+    throw new Failure(
       "data_dir_not_empty",
       `could not run initdb: ${dataDir} is not empty (${entries.slice(0, 3).join(", ")})`,
       { hint: "move these files elsewhere; Quorate does not overwrite them" },

@@ -1,12 +1,12 @@
 import { EventEmitter } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";
+import { Failure } from "../../core/failure.js";
 import { errorMessage, hasCode } from "../../platform/errors.js";
 import { deadlineAfter, withTimeout } from "../../platform/polling.js";
 import type { OsUser } from "../../platform/process/os_user.js";
 import { isDying, isRunning, type ProcessId, signal } from "../../platform/process/proc_table.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { readPostmasterPid } from "../data_directory/postmaster_pid.js";
-import { LoginBlocked } from "../session/backend_budget.js";
 import {
   LocalConnector,
   LockedOut,
@@ -203,12 +203,15 @@ export class Instance extends EventEmitter<{ gone: [string]; reachable: [boolean
     return openFor("operations", this.connector);
   }
 
-  /** Runs `use` on a temporary session. @throws LoginBlocked for optional work in a locked database. */
+  /** Runs `use` on a temporary session. @throws Failure `LOGIN_BLOCKED` for optional work in a locked database. */
   async withSession<T>(use: (session: Session) => Promise<T>, sessionOptions: OpenOptions = {}): Promise<T> {
     const { priority = "normal", database } = sessionOptions;
     if (priority === "optional" && database !== undefined)
       if ((await this.background.query(DATABASE_LOCKS, [database])).length > 0)
-        throw new LoginBlocked("the database is locked by a command such as CREATE DATABASE or ALTER DATABASE");
+        throw new Failure(
+          "LOGIN_BLOCKED",
+          "the database is locked by a command such as CREATE DATABASE or ALTER DATABASE",
+        );
     return this.connector.budget.withinLimit(priority, async () => {
       const session = await this.connector.open(sessionOptions);
       try {

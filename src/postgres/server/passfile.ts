@@ -1,9 +1,10 @@
 /** The password file that `primary_conninfo` names. PostgreSQL logs that parameter whenever it changes. */
+
 import { stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
+import { Failure } from "../../core/failure.js";
 import type { Credentials } from "../../core/ports.js";
 import { writeFileDurably } from "../../platform/durable_files.js";
-import { CodedError } from "../../platform/errors.js";
 import { readIfExists } from "../../platform/exists.js";
 import { passfileLine } from "../session/pgpass.js";
 import { makeServerDir, type SafeStartOptions } from "./start_options.js";
@@ -22,7 +23,7 @@ export async function ensurePassfile(
   { replicationPassword }: Pick<Credentials, "replicationPassword">,
 ): Promise<string> {
   if (/[\n\r\0]/.test(replicationPassword))
-    throw new CodedError("multiline_value", "the replication password contains a line break", { hint: "remove it" });
+    throw new Failure("multiline_value", "the replication password contains a line break", { hint: "remove it" });
   const [path, content] = [passfilePath(start), passfileLine(replicationPassword)];
   // libpq ignores a file with group or world access. A missing or unreadable one is replaced too.
   const isCorrect = await Promise.all([readIfExists(path), stat(path)]).then(

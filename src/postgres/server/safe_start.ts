@@ -3,9 +3,10 @@
 import { open, readFile, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { Failure } from "../../core/failure.js";
 import { RECLONE_HINT } from "../../core/hints.js";
 import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js";
-import { CodedError, errorMessage, hasCode } from "../../platform/errors.js";
+import { errorMessage, hasCode } from "../../platform/errors.js";
 import { deadlineAfter, pollUntil } from "../../platform/polling.js";
 import { chownToUser, findInaccessibleDirectory, type OsUser } from "../../platform/process/os_user.js";
 import { identify, listByDataDir, type ProcessId } from "../../platform/process/proc_table.js";
@@ -89,7 +90,7 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
   await checkVersion(dataDir, options.binaries);
   await checkWalBlockSize(dataDir);
   if (options.receive === undefined && (await isRewindIncomplete(dataDir)))
-    throw new CodedError("rewind_incomplete", `could not start PostgreSQL: a rewind of ${dataDir} was interrupted`, {
+    throw new Failure("rewind_incomplete", `could not start PostgreSQL: a rewind of ${dataDir} was interrupted`, {
       hint: RECLONE_HINT,
     });
   const inaccessible = await findInaccessibleDirectory(options.user, dataDir);
@@ -183,13 +184,13 @@ function undiagnosed(): null {
 /** Runs before the directory is modified, and gives a clearer error than PostgreSQL. */
 async function checkVersion(dataDir: string, binaries: Binaries): Promise<void> {
   const text = await readFile(join(dataDir, "PG_VERSION"), "utf8").catch((cause: unknown) => {
-    throw new CodedError("not_a_data_directory", `${dataDir} is not a PostgreSQL data directory`, {
+    throw new Failure("not_a_data_directory", `${dataDir} is not a PostgreSQL data directory`, {
       hint: "initialize or clone it first",
       cause,
     });
   });
   if (Number(text) === binaries.major) return;
-  throw new CodedError(
+  throw new Failure(
     "major_version_mismatch",
     `data directory ${dataDir} was initialized by PostgreSQL ${text.trim()}, but ${binaries.binDir} contains ` +
       `PostgreSQL ${binaries.version}`,
@@ -201,7 +202,7 @@ async function checkVersion(dataDir: string, binaries: Binaries): Promise<void> 
 async function checkWalBlockSize(dataDir: string): Promise<void> {
   const control = await readControlData(dataDir).catch(undiagnosed);
   if (control === null || control.walBlockBytes === PAGE_BYTES) return;
-  throw new CodedError(
+  throw new Failure(
     "unsupported_wal_block_size",
     `unsupported wal_block_size: ${dataDir} has ${control.walBlockBytes}, but Quorate requires ${PAGE_BYTES}`,
     { hint: "migrate the data to a PostgreSQL that was built without --with-wal-blocksize" },

@@ -1,5 +1,6 @@
 /** Limits the backends that a sidecar occupies on one server: design/sessions.md#connection-budget */
 
+import { Failure } from "../../core/failure.js";
 import { deadlineAfter, pollUntil } from "../../platform/polling.js";
 import { type StarvationProbe, withTimeoutUnlessStarved } from "../../platform/scheduling/starvation.js";
 
@@ -18,9 +19,6 @@ export const SESSIONS_MAX: Readonly<Record<Priority, number>> = {
 export const ABANDONED_MAX = 2;
 export const LOGIN_TIMEOUT_MS = 5_000;
 const POLL_MS = 20;
-
-/** Optional work was not started, because its login would wait for a lock. */
-export class LoginBlocked extends Error {}
 
 export interface Login<T> {
   /** Logins to the same target wait for the same locks. */
@@ -64,7 +62,7 @@ export class BackendBudget {
     const deadline = deadlineAfter(timeoutMs);
     const waiting = () => [...this.abandoned].filter((each) => each.target === target).length;
     if (priority === "optional" && (waiting() > 0 || this.abandoned.size >= ABANDONED_MAX))
-      throw new LoginBlocked("an earlier login of the sidecar is still waiting, probably for a lock");
+      throw new Failure("LOGIN_BLOCKED", "an earlier login of the sidecar is still waiting, probably for a lock");
     if (!(await pollUntil(deadline, POLL_MS, () => waiting() < ABANDONED_MAX))) throw timeoutError();
     const abandon = new AbortController();
     const opening = open(abandon.signal);

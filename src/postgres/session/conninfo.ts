@@ -3,7 +3,8 @@
  * separator makes the password part of any of them.
  * https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-CONNSTRING
  */
-import { CodedError } from "../../platform/errors.js";
+
+import { Failure } from "../../core/failure.js";
 
 /**
  * Detects a failed host while a connection is being established; afterwards the walreceiver's own timeout applies.
@@ -41,13 +42,6 @@ export function isKeyword(name: string): name is Keyword {
 
 export const INVALID_CONNINFO = "invalid_conninfo";
 
-/** A connection string is malformed, or has a parameter that cannot be honored. */
-export class ConninfoError extends CodedError {
-  constructor(reason: string, hint?: string) {
-    super(INVALID_CONNINFO, reason, { hint });
-  }
-}
-
 export const QUOTING_HINT =
   "percent-encode special characters in a URI, and put single quotes around a keyword's value that contains spaces";
 
@@ -67,7 +61,7 @@ const SCHEME = /^postgres(?:ql)?:\/\//;
 
 export const isUri = (text: string): boolean => SCHEME.test(text);
 
-/** Returns the parameters that the text specifies, without defaults. @throws ConninfoError */
+/** Returns the parameters that the text specifies, without defaults. @throws Failure `invalid_conninfo` */
 export function parseConninfo(text: string, syntax: Syntax = "libpq"): Conninfo {
   const written = isUri(text) ? uriPairs(text.replace(SCHEME, ""), syntax) : keywordPairs(text);
   const pairs = isUri(text) && syntax === "lenient" ? fromNodePostgres(written) : written;
@@ -80,8 +74,12 @@ export function parseConninfo(text: string, syntax: Syntax = "libpq"): Conninfo 
       // The rest of a password with an unquoted space, or an unencoded & or ?, looks like a parameter.
       const mayBeSecret = /password|secret|_key$/.test(pairs[i - 1]?.[0] ?? "") || (isUri(text) && /\?.*@/s.test(text));
       throw mayBeSecret || !/^\w+$/.test(name)
-        ? new ConninfoError("unknown connection parameter", `check the names of the parameters, ${QUOTING_HINT}`)
-        : new ConninfoError(`unknown connection parameter "${name}"`, "remove it, or correct its name");
+        ? new Failure(INVALID_CONNINFO, "unknown connection parameter", {
+            hint: `check the names of the parameters, ${QUOTING_HINT}`,
+          })
+        : new Failure(INVALID_CONNINFO, `unknown connection parameter "${name}"`, {
+            hint: "remove it, or correct its name",
+          });
     }
   }
   return parameters;
@@ -98,9 +96,10 @@ function pairOf([, name = "", quoted, unquoted = ""]: RegExpMatchArray): Pair {
 function keywordPairs(text: string): readonly Pair[] {
   const pair = new RegExp(PAIR, "gsy");
   if (new RegExp(`[^${SPACE}]`).test(text.replace(pair, "")))
-    throw new ConninfoError(
+    throw new Failure(
+      INVALID_CONNINFO,
       "malformed connection string: expected postgresql://USER@HOST:PORT/DATABASE, or KEYWORD=VALUE pairs",
-      QUOTING_HINT,
+      { hint: QUOTING_HINT },
     );
   return [...text.matchAll(pair)].map(pairOf);
 }
@@ -128,7 +127,8 @@ function uriPairs(text: string, syntax: Syntax): readonly Pair[] {
   let rest = `,${text.slice(login.length)}`;
   while (rest.startsWith(",")) {
     const [all, ipv6, host = ipv6 ?? "", port = ""] = HOST_PORT.exec(rest.slice(1)) ?? [];
-    if (all === undefined) throw new ConninfoError("malformed IPv6 address in the URI", "write it as [fd00::1]:5432");
+    if (all === undefined)
+      throw new Failure(INVALID_CONNINFO, "malformed IPv6 address in the URI", { hint: "write it as [fd00::1]:5432" });
     hosts.push(host);
     ports.push(port);
     rest = rest.slice(1 + all.length);
@@ -144,13 +144,16 @@ function queryPairs(query: string, syntax: Syntax): readonly Pair[] {
   return items.map((item) => {
     const [name = "", ...value] = item.split("=");
     if (value.length === 0 || (value.length > 1 && syntax === "libpq"))
-      throw new ConninfoError("malformed query parameter in the URI: expected NAME=VALUE", QUOTING_HINT);
+      throw new Failure(INVALID_CONNINFO, "malformed query parameter in the URI: expected NAME=VALUE", {
+        hint: QUOTING_HINT,
+      });
     return [name, value.join("=")];
   });
 }
 
 function decode(text: string, syntax: Syntax): string {
-  const invalid = () => new ConninfoError("invalid percent-encoding in the URI", "write % as %25, and encode UTF-8");
+  const invalid = () =>
+    new Failure(INVALID_CONNINFO, "invalid percent-encoding in the URI", { hint: "write % as %25, and encode UTF-8" });
   if (text.includes("%00")) throw invalid();
   try {
     return decodeURIComponent(syntax === "lenient" ? text.replace(/%(?![\da-f]{2})/gi, "%25") : text);
@@ -196,14 +199,14 @@ export function joinOptions(...options: readonly (string | undefined)[]): string
   return options.filter(Boolean).join(" ");
 }
 
-/** Returns the parameters of each listed server, without empty `host`, `hostaddr` and `port`. @throws ConninfoError */
+/** Returns the parameters of each listed server, without empty `host`, `hostaddr` and `port`. @throws Failure `invalid_conninfo` */
 export function splitServers({ host, hostaddr, port, ...common }: Conninfo): readonly Conninfo[] {
   const [hosts = [], addresses = [], ports = []] = [host, hostaddr, port].map((list) => (list ? list.split(",") : []));
   const count = addresses.length || hosts.length || 1;
   if (hosts.length > 0 && hosts.length !== count)
-    throw new ConninfoError(`could not match ${hosts.length} host names to ${count} hostaddr values`);
+    throw new Failure(INVALID_CONNINFO, `could not match ${hosts.length} host names to ${count} hostaddr values`);
   if (ports.length > 1 && ports.length !== count)
-    throw new ConninfoError(`could not match ${ports.length} port numbers to ${count} hosts`);
+    throw new Failure(INVALID_CONNINFO, `could not match ${ports.length} port numbers to ${count} hosts`);
   return Array.from({ length: count }, (_, i) => {
     const own = { host: hosts[i], hostaddr: addresses[i], port: ports[ports.length > 1 ? i : 0] };
     return { ...Object.fromEntries(Object.entries(own).filter(([, value]) => value)), ...common };

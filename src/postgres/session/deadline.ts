@@ -1,8 +1,10 @@
 /** Deadlines for queries. A frozen server or a failed host neither responds nor closes its connections. */
+
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import type { Client } from "pg";
-import { CodedError, hasCode } from "../../platform/errors.js";
+import { Failure } from "../../core/failure.js";
+import { hasCode } from "../../platform/errors.js";
 import { Periodic } from "../../platform/periodic.js";
 import { abortAfter, withTimeout } from "../../platform/polling.js";
 import { destroyClient } from "./destroy_client.js";
@@ -14,7 +16,7 @@ const RESPONSE_MS = 10_000;
 export function requireResponse<T>(client: Client, work: Promise<T>, ms = RESPONSE_MS): Promise<T> {
   return withTimeout(work, ms, () => {
     destroyClient(client);
-    throw new CodedError("ETIMEDOUT", `the server did not respond within ${ms / 1000} s`);
+    throw new Failure("ETIMEDOUT", `the server did not respond within ${ms / 1000} s`);
   });
 }
 
@@ -38,7 +40,7 @@ export function requireLiveServer(client: Client, probeMs = PROBE_MS): void {
     failures = isSilent() && !(await responds(host, port, probeMs)) && isSilent() ? failures + 1 : 0;
     bytesRead = socket.bytesRead;
     if (failures >= FAILED_PROBES_MAX)
-      socket.destroy(new CodedError("ETIMEDOUT", `the server at ${host}:${port} has stopped responding`));
+      socket.destroy(new Failure("ETIMEDOUT", `the server at ${host}:${port} has stopped responding`));
   };
   const timer = new Periodic(check, { intervalMs: probeMs }).start();
   socket.once("close", () => void timer.stop());

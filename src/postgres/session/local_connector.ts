@@ -7,12 +7,12 @@
  */
 
 import { setTimeout as delay } from "node:timers/promises";
+import { Failure, isFailure } from "../../core/failure.js";
 import { errorMessage, hasCode } from "../../platform/errors.js";
 import type { StarvationProbe } from "../../platform/scheduling/starvation.js";
 import { BackendBudget, type Priority } from "./backend_budget.js";
 import { terminateIdleSessions } from "./idle_sessions.js";
 import { loginStarvation } from "./login_starvation.js";
-import { ScramRequired } from "./scram_client.js";
 import { Session, type SessionOptions } from "./session.js";
 import { PROBE_ROLE, type ProbeResponse, probe } from "./startup_probe.js";
 
@@ -61,17 +61,14 @@ const FREE_SLOT_ATTEMPTS_MAX = 10;
 /** A terminated session frees its connection slot within this time. */
 const FREE_SLOT_WAIT_MS = 10;
 
-/** PostgreSQL has rejected every role or every database. */
-export class LoginRefused extends Error {}
-
 /** No role of the sidecar is a superuser that can log in. The catalog is replicated, so neither a restart nor another node helps. */
-export class LockedOut extends LoginRefused {
+export class LockedOut extends Failure {
   constructor(
-    message: string,
+    reason: string,
     /** PostgreSQL's error for the sidecar's own role. */
     readonly ownRefusal: string,
   ) {
-    super(message);
+    super("LOGIN_REFUSED", reason);
   }
 }
 
@@ -183,7 +180,7 @@ export class LocalConnector {
       }
     }
     const message = `could not log in to PostgreSQL with any of the sidecar's roles and databases: ${refusals.join("; ")}`;
-    throw ROLE_DISABLED.test(ownRefusal) ? new LockedOut(message, ownRefusal) : new LoginRefused(message);
+    throw ROLE_DISABLED.test(ownRefusal) ? new LockedOut(message, ownRefusal) : new Failure("LOGIN_REFUSED", message);
   }
 }
 
@@ -205,7 +202,7 @@ function rejectedPart(error: unknown): keyof LoginTarget | null {
   if (hasCode(cause, ...ROLE_REFUSED)) return "role";
   // Per-role and per-database limits apply only to a role that is no longer a superuser.
   if (hasCode(cause, TOO_MANY_CONNECTIONS)) return /for (role|database)/.test(errorMessage(cause)) ? "role" : null;
-  if (cause instanceof ScramRequired) return "role";
+  if (isFailure(cause, "SCRAM_REQUIRED")) return "role";
   // `pg` itself fails when a password is required, with an error that has no code.
   return cause instanceof Error && !("code" in cause) && /password/.test(cause.message) ? "role" : null;
 }

@@ -44,7 +44,7 @@ const SETTINGS = [
   ...Object.entries(NO_TIMEOUTS).map(([name, value]) => `${name}=${value}`),
 ];
 
-/** The parameters of a connection string to a cluster, with those of the environment. @throws ConninfoError */
+/** The parameters of a connection string to a cluster, with those of the environment. @throws Failure `invalid_conninfo` */
 export function clusterParameters(text: string, env = process.env): Conninfo {
   // Sessions are recognized by the application name that the caller gives them.
   const parameters = userParameters(text, { ...env, PGAPPNAME: undefined });
@@ -52,7 +52,7 @@ export function clusterParameters(text: string, env = process.env): Conninfo {
   return parameters;
 }
 
-/** Splits a connection string into one URI per host. @throws ConninfoError */
+/** Splits a connection string into one URI per host. @throws Failure `invalid_conninfo` */
 export function addressesOf(text: string, settings: readonly string[] = SETTINGS): readonly string[] {
   const parameters = without(clusterParameters(text), "target_session_attrs");
   const options = joinOptions(parameters.options, ...settings.map((setting) => `-c ${setting}`));

@@ -1,4 +1,5 @@
 import { Client, type ClientConfig } from "pg";
+import { Failure } from "../../core/failure.js";
 import { traitsOf } from "../versions.js";
 import { SaslPrepClient } from "./saslprep_client.js";
 
@@ -34,9 +35,6 @@ export interface ScramClientConfig extends ClientConfig {
   /** Like libpq's `require_auth`, for a connection string of the user. Default: `SCRAM_METHODS`. */
   readonly authMethods?: readonly AuthMethod[];
 }
-
-/** The server requested an authentication method that is not allowed, or omitted the required channel binding. */
-export class ScramRequired extends Error {}
 
 /** By default authenticates only with SCRAM, which never reveals the password to an impostor at the address. */
 export class ScramClient extends SaslPrepClient {
@@ -76,7 +74,7 @@ export class ScramClient extends SaslPrepClient {
     const reason =
       "the server did not authenticate with SCRAM channel binding. Hint: check the address, and that no proxy " +
       "terminates TLS on the way to it.";
-    (this as unknown as ClientInternals).connection.emit("error", new ScramRequired(reason));
+    (this as unknown as ClientInternals).connection.emit("error", new Failure("SCRAM_REQUIRED", reason));
   }
 
   protected _handleAuthCleartextPassword(message: unknown): void {
@@ -102,7 +100,7 @@ export class ScramClient extends SaslPrepClient {
       (isScram
         ? "only SCRAM is allowed. Hint: check the address, or use scram-sha-256 in the server's pg_hba.conf."
         : "require_auth does not allow that. Hint: check the address, and the method in the server's pg_hba.conf.");
-    (this as unknown as ClientInternals).connection.emit("error", new ScramRequired(reason));
+    (this as unknown as ClientInternals).connection.emit("error", new Failure("SCRAM_REQUIRED", reason));
   }
 }
 

@@ -5,12 +5,14 @@
  * or contains a comma, a symbolic link in the temporary directory points to it. PostgreSQL needs the link only at
  * startup.
  */
+
 import { createHash } from "node:crypto";
 import { closeSync, constants, existsSync, fstatSync, openSync, realpathSync, statSync } from "node:fs";
 import { link, lstat, mkdir, readlink, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { CodedError, hasCode } from "../../platform/errors.js";
+import { Failure } from "../../core/failure.js";
+import { hasCode } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
 import { chownToUser, type OsUser } from "../../platform/process/os_user.js";
 import { directoryKey } from "../data_directory/other_postgres.js";
@@ -86,7 +88,7 @@ async function makeLink(address: string, dir: string, user: OsUser): Promise<voi
   if (await exists(address)) {
     const info = await lstat(address);
     if (info.uid !== user.uid && info.uid !== process.geteuid?.())
-      throw new CodedError(
+      throw new Failure(
         "socket_link_not_owned",
         `could not set up the PostgreSQL socket: ${address} is owned by another user, but must be a symbolic link ` +
           `to ${dir} owned by ${user.name}`,
@@ -146,7 +148,7 @@ export async function checkSocketDir(path: string, user: OsUser): Promise<void> 
 }
 
 function notPrivateError(path: string, user: OsUser): Error {
-  return new CodedError(
+  return new Failure(
     "socket_directory_not_private",
     `socket directory ${path} must be a directory owned by user ${user.name} with mode 0700`,
     { hint: "remove it" },

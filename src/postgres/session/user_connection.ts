@@ -2,13 +2,15 @@
  * Connects with the parameters of a user's connection string. `pg` gets neither the string nor the TLS negotiation: it
  * ignores most of libpq's parameters, and cannot fall back as `sslmode=prefer` does.
  */
+
 import { once } from "node:events";
 import type { Socket } from "node:net";
 import { userInfo } from "node:os";
 import { join } from "node:path";
 import { type ConnectionOptions, connect as connectTls } from "node:tls";
 import type { Client, ClientConfig } from "pg";
-import { CodedError, errorMessage, hasCode } from "../../platform/errors.js";
+import { Failure } from "../../core/failure.js";
+import { errorMessage, hasCode } from "../../platform/errors.js";
 import { hostResolver, ResolvingSocket } from "../../platform/host_resolver.js";
 import type { Conninfo } from "./conninfo.js";
 import { lookUpPassword, type PasswordKey } from "./pgpass.js";
@@ -86,7 +88,7 @@ async function clientConfig(server: Conninfo, { env, authMethods, ...rest }: Use
   const { host, port, user, dbname } = loginOf(server, env);
   const found = await passwordFor(server, env);
   const missing = (problem: string) => () => {
-    throw new CodedError(PASSWORD_MISSING, `the server requires a password, but none was supplied (${problem})`);
+    throw new Failure(PASSWORD_MISSING, `the server requires a password, but none was supplied (${problem})`);
   };
   // The type declarations of `pg` lack some of these. It reads the environment for those that are absent.
   const config: ScramClientConfig & Record<string, unknown> = {
@@ -127,10 +129,10 @@ async function logIn(
         await once(stream, "secureConnect");
       } catch (cause) {
         if (cause === expired) throw cause;
-        throw new CodedError(TLS_FAILED, `could not establish TLS: ${errorMessage(cause)}`, { cause });
+        throw new Failure(TLS_FAILED, `could not establish TLS: ${errorMessage(cause)}`, { cause });
       }
     else if (config.requireChannelBinding === true)
-      throw new CodedError(TLS_REQUIRED, "channel_binding is require, but the connection does not use TLS");
+      throw new Failure(TLS_REQUIRED, "channel_binding is require, but the connection does not use TLS");
     // Only on request, because `pg` cannot bind to every kind of certificate.
     const binding = { enableChannelBinding: progress.usesTls && server.channel_binding === "prefer" };
     const client = new ScramClient({ ...config, ...binding, stream: () => asUnconnected(stream) });
@@ -172,9 +174,9 @@ async function requestTls(socket: Socket, server: Conninfo): Promise<boolean> {
   const response = String((await once(socket, "data"))[0]);
   socket.off("end", closed);
   if (response !== "S" && response !== "N")
-    throw new CodedError(TLS_FAILED, "could not establish TLS: the server sent an invalid response to the request");
+    throw new Failure(TLS_FAILED, "could not establish TLS: the server sent an invalid response to the request");
   if (response === "N" && requiresTls(server))
-    throw new CodedError(TLS_REQUIRED, `the server does not support TLS, which sslmode=${server.sslmode} requires`);
+    throw new Failure(TLS_REQUIRED, `the server does not support TLS, which sslmode=${server.sslmode} requires`);
   return response === "S";
 }
 

@@ -2,16 +2,18 @@
  * Completes a user's connection string from the service file and the environment, as libpq does, and refuses what
  * `connectAsUser` cannot honor. docs/reference/connection-strings.md
  */
+
 import { existsSync, readFileSync } from "node:fs";
 import { isIP } from "node:net";
 import { homedir } from "node:os";
 import { join } from "node:path";
+import { Failure } from "../../core/failure.js";
 import { lookUp } from "../../core/lookup.js";
 import { errorParts } from "../../platform/errors.js";
 import { decodeUserText, type Ignored, otherSections } from "../../platform/user_text.js";
 import {
   type Conninfo,
-  ConninfoError,
+  INVALID_CONNINFO,
   isConninfo,
   isKeyword,
   type Keyword,
@@ -59,10 +61,12 @@ export const homeOf = (env: NodeJS.ProcessEnv): string => env.HOME || homedir();
 
 export const requiresTls = ({ sslmode = "" }: Conninfo): boolean => /^(require|verify-)/.test(sslmode);
 
-/** @throws ConninfoError */
+/** @throws Failure `invalid_conninfo` */
 export function userParameters(text: string, env: NodeJS.ProcessEnv): Conninfo {
   if (!isConninfo(text))
-    throw new ConninfoError("invalid connection string", "write it as postgresql://USER@HOST:5432/DATABASE");
+    throw new Failure(INVALID_CONNINFO, "invalid connection string", {
+      hint: "write it as postgresql://USER@HOST:5432/DATABASE",
+    });
   const written = parseConninfo(text, "lenient");
   const service = written.service ?? env.PGSERVICE;
   const given = without({ ...(service ? readService(service, env) : {}), ...written }, "service");
@@ -100,21 +104,25 @@ function readService(service: string, env: NodeJS.ProcessEnv): Conninfo {
       if (line === "" || line.startsWith("#")) continue;
       const [name = "", ...value] = line.split("=");
       if (value.length === 0 || !isKeyword(name) || name === "service")
-        throw new ConninfoError(`syntax error in service file ${path}, line ${i + 1}`, "write it as KEYWORD=VALUE");
+        throw new Failure(INVALID_CONNINFO, `syntax error in service file ${path}, line ${i + 1}`, {
+          hint: "write it as KEYWORD=VALUE",
+        });
       parameters[name] ??= value.join("=");
     }
     return parameters;
   }
-  throw new ConninfoError(`could not find the service in ${own} or ${shared}`, "check service or PGSERVICE");
+  throw new Failure(INVALID_CONNINFO, `could not find the service in ${own} or ${shared}`, {
+    hint: "check service or PGSERVICE",
+  });
 }
 
-/** @throws ConninfoError, which cannot be mistaken for a network error. */
+/** @throws Failure `invalid_conninfo`, which cannot be mistaken for a network error. */
 export function readParameterFile(what: string, path: string, ignored: Ignored): string {
   try {
     return decodeUserText(readFileSync(path), { ignored, path });
   } catch (error) {
     const { reason, hint } = errorParts(error);
-    throw new ConninfoError(`could not read ${what}: ${reason}`, hint);
+    throw new Failure(INVALID_CONNINFO, `could not read ${what}: ${reason}`, { hint });
   }
 }
 
@@ -154,14 +162,16 @@ export const PRIMARY_ONLY: Restrictions = { target_session_attrs: ["any", "read-
 /** The accepted values of some parameters. An empty list refuses the parameter. */
 export type Restrictions = { readonly [K in Keyword]?: readonly string[] };
 
-/** @throws ConninfoError */
+/** @throws Failure `invalid_conninfo` */
 export function restrict(parameters: Conninfo, restrictions: Restrictions): void {
   for (const [key, values] of Object.entries(restrictions) as [Keyword, readonly string[]][]) {
     const value = parameters[key];
     if (value === undefined || values.includes(value) || (value === "" && key !== "sslmode")) continue;
     throw values.length === 0
-      ? new ConninfoError(`connection parameter ${describe(key)} is not supported`, "remove it")
-      : new ConninfoError(`unsupported value of connection parameter ${describe(key)}`, `use ${values.join(", ")}`);
+      ? new Failure(INVALID_CONNINFO, `connection parameter ${describe(key)} is not supported`, { hint: "remove it" })
+      : new Failure(INVALID_CONNINFO, `unsupported value of connection parameter ${describe(key)}`, {
+          hint: `use ${values.join(", ")}`,
+        });
   }
 }
 
@@ -174,7 +184,7 @@ function validate(parameters: Conninfo): void {
   restrict(parameters, SUPPORTED);
   authMethodsOf(parameters);
   const invalid = (key: Keyword, hint: string) =>
-    new ConninfoError(`invalid value of connection parameter ${describe(key)}`, hint);
+    new Failure(INVALID_CONNINFO, `invalid value of connection parameter ${describe(key)}`, { hint });
   for (const key of INTEGERS)
     if (!/^\s*[+-]?\d+\s*$/.test(parameters[key] || "0")) throw invalid(key, "use an integer");
   for (const { host = "", hostaddr, port = "5432" } of splitServers(parameters)) {
@@ -192,7 +202,7 @@ function validate(parameters: Conninfo): void {
 
 const LIBPQ_AUTH_METHODS: readonly string[] = [...AUTH_METHODS, "gss", "sspi", "oauth"];
 
-/** The methods that `require_auth` allows. @throws ConninfoError */
+/** The methods that `require_auth` allows. @throws Failure `invalid_conninfo` */
 export function authMethodsOf({ require_auth: list }: Conninfo): readonly AuthMethod[] {
   if (!list) return AUTH_METHODS;
   const [items, isNegated] = [list.split(","), list.startsWith("!")];
@@ -202,8 +212,7 @@ export function authMethodsOf({ require_auth: list }: Conninfo): readonly AuthMe
     items.every((item) => item.startsWith("!") === isNegated);
   const methods = AUTH_METHODS.filter((method) => names.includes(method) !== isNegated);
   if (isValid && methods.length > 0) return methods;
-  throw new ConninfoError(
-    `unsupported value of connection parameter ${describe("require_auth")}`,
-    `list some of ${AUTH_METHODS.join(", ")}, either all with a leading ! or all without`,
-  );
+  throw new Failure(INVALID_CONNINFO, `unsupported value of connection parameter ${describe("require_auth")}`, {
+    hint: `list some of ${AUTH_METHODS.join(", ")}, either all with a leading ! or all without`,
+  });
 }

@@ -1,13 +1,15 @@
 /** The TLS options for a user's connection string: https://www.postgresql.org/docs/current/libpq-ssl.html */
+
 import { existsSync, readdirSync } from "node:fs";
 import { isIP } from "node:net";
 import { join } from "node:path";
 import { type ConnectionOptions, checkServerIdentity, type PeerCertificate, type SecureVersion } from "node:tls";
+import { Failure } from "../../core/failure.js";
 import { WHOLE_LINE } from "../../platform/user_text.js";
-import { type Conninfo, ConninfoError } from "./conninfo.js";
+import { type Conninfo, INVALID_CONNINFO } from "./conninfo.js";
 import { homeOf, readParameterFile, requiresTls } from "./user_parameters.js";
 
-/** @param server the parameters of one server. @throws ConninfoError if a file cannot be read. */
+/** @param server the parameters of one server. @throws Failure `invalid_conninfo` if a file cannot be read. */
 export function userTlsOptions(server: Conninfo, env: NodeJS.ProcessEnv): ConnectionOptions {
   const { ssl_min_protocol_version: min, ssl_max_protocol_version: max } = server;
   const host = server.host ?? server.hostaddr ?? "localhost";
@@ -62,11 +64,11 @@ function checkHost(host: string, certificate: PeerCertificate): Error | undefine
   return checkServerIdentity(host, certificate);
 }
 
-/** @throws ConninfoError also for an empty file, instead of which Node.js would trust the default authorities. */
+/** @throws Failure `invalid_conninfo` also for an empty file, instead of which Node.js would trust the default authorities. */
 export function readRootCertificates(path: string): string {
   const pem = readPem("sslrootcert", path);
   if (!pem.includes("CERTIFICATE-----"))
-    throw new ConninfoError(`sslrootcert ${path} has no certificate in PEM format`);
+    throw new Failure(INVALID_CONNINFO, `sslrootcert ${path} has no certificate in PEM format`);
   return pem;
 }
 
@@ -74,13 +76,15 @@ function revocationLists({ sslcrl, sslcrldir }: Conninfo, directory: string): st
   // The names that `openssl rehash` gives to revocation lists.
   const names = sslcrldir && existing(sslcrldir) ? readdirSync(sslcrldir).filter((name) => /\.r\d+$/.test(name)) : [];
   if (sslcrldir && names.length === 0)
-    throw new ConninfoError(`sslcrldir ${sslcrldir} has no revocation list`, "run openssl rehash on the directory");
+    throw new Failure(INVALID_CONNINFO, `sslcrldir ${sslcrldir} has no revocation list`, {
+      hint: "run openssl rehash on the directory",
+    });
   const file = sslcrl || (sslcrldir ? undefined : existing(join(directory, "root.crl")));
   return [...(file === undefined ? [] : [file]), ...names.map((name) => join(sslcrldir ?? "", name))].flatMap(
     (path) => {
       // Node.js reads only the first list of each string.
       const lists = readPem("sslcrl", path).match(/-----BEGIN X509 CRL-----[^-]*-----END X509 CRL-----/g);
-      if (lists === null) throw new ConninfoError(`sslcrl ${path} has no revocation list in PEM format`);
+      if (lists === null) throw new Failure(INVALID_CONNINFO, `sslcrl ${path} has no revocation list in PEM format`);
       return lists;
     },
   );

@@ -1,12 +1,12 @@
 /** Reads which collations, libraries and extensions one database uses. */
 
 import { DatabaseError, escapeIdentifier } from "pg";
+import { isFailure } from "../../core/failure.js";
 import { SUBJECTS_MAX } from "../../core/messages/takeover.js";
 import { errorMessage, hasCode } from "../../platform/errors.js";
 import type { Instance } from "../server/instance.js";
 import { mayBeLock } from "../server/replayed_locks.js";
-import { LoginBlocked } from "../session/backend_budget.js";
-import { LoginRefused, OPTIONAL_WORK } from "../session/local_connector.js";
+import { OPTIONAL_WORK } from "../session/local_connector.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";
 import { type CollationEntry, collationVersionSql, DATABASE_NEEDS, type DatabaseNeedsRow } from "../sql/takeover.js";
 
@@ -49,8 +49,8 @@ const INTERRUPTED = ["57014", "40001", "40P01", "57P01"];
  */
 export function obstacleOf(error: unknown, database: string): "server" | "locked" | "name" | "fault" {
   const cause = error instanceof Error ? (error.cause ?? error) : error;
-  if (error instanceof LoginRefused) return database.includes("\ufffd") ? "name" : "fault";
-  if (cause instanceof LoginBlocked || mayBeLock(error) || hasCode(cause, ...INTERRUPTED)) return "locked";
+  if (isFailure(error, "LOGIN_REFUSED")) return database.includes("\ufffd") ? "name" : "fault";
+  if (isFailure(cause, "LOGIN_BLOCKED") || mayBeLock(error) || hasCode(cause, ...INTERRUPTED)) return "locked";
   return cause instanceof DatabaseError && !/^5[37]/.test(cause.code ?? "") ? "fault" : "server";
 }
 

@@ -1,10 +1,11 @@
 /** Ends the WAL of a stopped former primary at a branch point: design/wal-truncation.md#the-truncation */
+
 import { link, lstat, mkdir, open, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { Failure } from "../../core/failure.js";
 import type { Lsn } from "../../core/wal/lsn.js";
 import { formatPosition, type Position } from "../../core/wal/position.js";
 import { syncDirectory } from "../../platform/durable_files.js";
-import { CodedError } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
 import { chownToUser, type OsUser } from "../../platform/process/os_user.js";
 import { listByDataDir } from "../../platform/process/proc_table.js";
@@ -71,8 +72,8 @@ async function filesToTruncate(options: TruncateOptions): Promise<WalFiles> {
   return files;
 }
 
-function refusal({ dataDir, branch }: TruncateOptions, reason: string): CodedError {
-  return new CodedError(
+function refusal({ dataDir, branch }: TruncateOptions, reason: string): Failure {
+  return new Failure(
     "truncation_unsafe",
     `could not truncate the WAL of ${dataDir} at ${formatPosition(branch)}: ${reason}`,
   );

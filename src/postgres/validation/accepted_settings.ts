@@ -1,4 +1,5 @@
 import { join, resolve } from "node:path";
+import { isFailure } from "../../core/failure.js";
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import { sameItems } from "../../core/shallow_equal.js";
 import { errorMessage } from "../../platform/errors.js";
@@ -10,7 +11,7 @@ import { usesCollector } from "../server/log_settings.js";
 import { makeServerDir, type SafeStartOptions } from "../server/start_options.js";
 import { defaultTlsParts, isDefaultTls } from "./default_tls.js";
 import { dataDirConfLinesOf, dryStart, removeValidationDirs, settingsOf } from "./dry_start.js";
-import { type Attempt, BaselineStartFailed, familyOf, findRefused, type Refused } from "./find_rejected.js";
+import { type Attempt, familyOf, findRefused, type Refused } from "./find_rejected.js";
 import { digestOf, fingerprintFiles, type Part, readConfigParts, referencedFiles } from "./parts.js";
 import { rejectedSettingProblem, wouldNotStartProblem } from "./problems.js";
 import { AcceptedFile, type StoredValidation } from "./stored.js";
@@ -257,8 +258,8 @@ export class AcceptedSettings {
       this.failsTestStart = refused.some((each) => !each.parts.every(isDefaultTls));
       return await this.applyOutcome(desired, { digest, accepted: kept, refused, worked });
     } catch (error) {
-      this.failsTestStart ||= error instanceof BaselineStartFailed;
-      if (error instanceof BaselineStartFailed) this.reportProblems([wouldNotStartProblem(error.message)]);
+      this.failsTestStart ||= isFailure(error, "BASELINE_START_FAILED");
+      if (isFailure(error, "BASELINE_START_FAILED")) this.reportProblems([wouldNotStartProblem(error.message)]);
       else
         this.options.warn(
           `could not validate the PostgreSQL settings with a test start: ${errorMessage(error)}`,

@@ -9,6 +9,7 @@
 import { randomBytes } from "node:crypto";
 import { access, chmod, copyFile, mkdir, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
+import { Failure } from "../../core/failure.js";
 import { errorMessage } from "../../platform/errors.js";
 import { postgresEnvironment } from "../../platform/process/child_environment.js";
 import type { OsUser } from "../../platform/process/os_user.js";
@@ -31,11 +32,6 @@ const TIMEOUT_MS = 20_000;
 const POSTGRES_FILES =
   /^(base|global|log|pg_.*|postgresql\..*|postmaster\..*|PG_VERSION|.*\.signal|(backup|tablespace)_.*|current_logfiles)$/;
 const TEMP_DIR_PATTERN = /^trial-[0-9a-f]{12}$/;
-
-/** Validation was inconclusive, because pg_control does not exist yet or the process did not finish. */
-export class ValidationInconclusive extends Error {
-  override readonly name = "ValidationInconclusive";
-}
 
 /**
  * Returns null if PostgreSQL would start with these parts, otherwise its error. @param dir owned by PostgreSQL's OS
@@ -146,10 +142,10 @@ async function runAs(user: OsUser, binary: string, args: readonly string[], cwd:
     timeoutMs: TIMEOUT_MS,
     killSignal: "SIGKILL",
   }).catch((cause: unknown) => {
-    throw new ValidationInconclusive(`could not run ${binary}: ${errorMessage(cause)}`, { cause });
+    throw new Failure("VALIDATION_INCONCLUSIVE", `could not run ${binary}: ${errorMessage(cause)}`, { cause });
   });
   if (code === 0) return null;
-  if (timedOut) throw new ValidationInconclusive(`${binary} -C did not exit within ${TIMEOUT_MS} ms`);
+  if (timedOut) throw new Failure("VALIDATION_INCONCLUSIVE", `${binary} -C did not exit within ${TIMEOUT_MS} ms`);
   return signal === null ? stderr : `${stderr}\nFATAL:  the process crashed (${signal})`;
 }
 

@@ -1,4 +1,5 @@
 /** Finds the parts of a configuration that PostgreSQL rejects, by bisection. */
+import { Failure } from "../../core/failure.js";
 import type { Part } from "./parts.js";
 
 export interface Refused {
@@ -16,11 +17,6 @@ export interface Outcome {
 /** Tries a start with these parts. Returns null on success, otherwise the error. */
 export type Attempt = (parts: readonly Part[]) => Promise<string | null>;
 
-/** PostgreSQL fails to start even without any of the parts. */
-export class BaselineStartFailed extends Error {
-  override readonly name = "BaselineStartFailed";
-}
-
 /**
  * Separates the rejected parts and preserves the order of the rest. An invalid part takes about three attempts if the
  * error names it, and a bisection otherwise.
@@ -29,7 +25,7 @@ export async function findRefused(parts: readonly Part[], attempt: Attempt): Pro
   const output = await attempt(parts);
   if (output === null) return { accepted: parts, refused: [] };
   const baselineError = await attempt([]);
-  if (baselineError !== null) throw new BaselineStartFailed(baselineError);
+  if (baselineError !== null) throw new Failure("BASELINE_START_FAILED", baselineError);
   const accepted = new Set<Part>();
   const refused: Refused[] = [];
   const withAccepted = (more: readonly Part[]) => parts.filter((part) => accepted.has(part) || more.includes(part));

@@ -2,9 +2,11 @@
  * Validates a node's settings and hba lines for `quorate config check`, without a sidecar and without changing
  * anything.
  */
+
 import { access, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { isFailure } from "../../core/failure.js";
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import { childEnvironment } from "../../platform/process/child_environment.js";
 import { chownToUser } from "../../platform/process/os_user.js";
@@ -18,7 +20,7 @@ import { hbaProblem, type RefusedLine } from "./accepted_hba.js";
 import { findRefusedMaps, IDENT_KEY, identLineProblem, readUserMaps, type UserMaps } from "./accepted_ident.js";
 import { omitDataDirFiles } from "./awaiting_clone.js";
 import { dryStart } from "./dry_start.js";
-import { BaselineStartFailed, findRefused } from "./find_rejected.js";
+import { findRefused } from "./find_rejected.js";
 import { checkSessionLibraries } from "./libraries.js";
 import { type Part, readConfigParts } from "./parts.js";
 import { rejectedSettingProblem, wouldNotStartProblem } from "./problems.js";
@@ -103,7 +105,7 @@ export async function validateParts(
       detail: each.serverError,
     }));
   } catch (error) {
-    if (error instanceof BaselineStartFailed) return [{ ...wouldNotStartProblem(error.message), key: [] }];
+    if (isFailure(error, "BASELINE_START_FAILED")) return [{ ...wouldNotStartProblem(error.message), key: [] }];
     throw error;
   }
 }

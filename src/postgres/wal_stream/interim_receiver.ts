@@ -2,11 +2,13 @@
  * Streams from the leader into `pg_wal` while PostgreSQL cannot run a walreceiver:
  * design/elections.md#replay-lag
  */
+
 import { setTimeout as delay } from "node:timers/promises";
+import { type Failure, isFailure } from "../../core/failure.js";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
-import { errorMessage, hasCode } from "../../platform/errors.js";
+import { errorMessage, hasCode, wrapError } from "../../platform/errors.js";
 import { connectToLeader, type LeaderConnectionOptions, queryReplicationRow } from "./leader_client.js";
-import { type PgWalSink, WalNotStored } from "./pg_wal_sink.js";
+import type { PgWalSink } from "./pg_wal_sink.js";
 import { streamWal, WAL_REMOVED } from "./stream.js";
 
 const RETRY_MS = 100;
@@ -28,7 +30,7 @@ export class InterimReceiver {
   private readonly finished: Promise<void>;
   streaming = false;
   /** Set if WAL could not be stored, which stops the receiver. */
-  failure: WalNotStored | null = null;
+  failure: Failure | null = null;
 
   constructor(private readonly options: InterimReceiverOptions) {
     this.finished = this.receive();
@@ -50,10 +52,12 @@ export class InterimReceiver {
         (cause: unknown) => cause,
       );
       this.streaming = false;
-      if (error instanceof WalNotStored) this.failure = error;
+      if (isFailure(error, "WAL_NOT_STORED")) this.failure = error;
       else if (onWalRemoved !== undefined && hasCode(error, WAL_REMOVED) && !signal.aborted)
         await onWalRemoved(signal).catch((cause: unknown) => {
-          this.failure = cause instanceof WalNotStored ? cause : new WalNotStored(cause);
+          this.failure = isFailure(cause, "WAL_NOT_STORED")
+            ? cause
+            : wrapError("WAL_NOT_STORED", "could not write WAL: ", cause);
         });
       else if (error !== null && !signal.aborted && errorMessage(error) !== errorMessage(lastError))
         warn(`could not receive WAL from ${leader}: ${errorMessage(error)}`, error);

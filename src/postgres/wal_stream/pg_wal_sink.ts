@@ -2,6 +2,7 @@
  * Writes streamed WAL into a running standby's `pg_wal`, as its walreceiver would:
  * design/promotion.md#replay-lag
  */
+
 import { constants } from "node:fs";
 import { copyFile, type FileHandle, open, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -9,7 +10,7 @@ import type { History } from "../../core/wal/history.js";
 import type { Lsn } from "../../core/wal/lsn.js";
 import type { Position, Term } from "../../core/wal/position.js";
 import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js";
-import { errorMessage } from "../../platform/errors.js";
+import { wrapError } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
 import type { OsUser } from "../../platform/process/os_user.js";
 import { readControlData } from "../data_directory/control_data.js";
@@ -25,13 +26,6 @@ const TEMPORARY = "quorate_interim.tmp";
 
 /** Read as a record length or a page header, these bytes mark the end of WAL. */
 const END_OF_WAL = Buffer.alloc(8);
-
-/** After a failed write or sync, the state on disk is unknown. */
-export class WalNotStored extends Error {
-  constructor(cause: unknown) {
-    super(`could not write WAL: ${errorMessage(cause)}`, { cause });
-  }
-}
 
 export class PgWalSink implements WalSink {
   private current: (Segment & { readonly handle: FileHandle }) | null = null;
@@ -125,7 +119,7 @@ export class PgWalSink implements WalSink {
     try {
       await store();
     } catch (cause) {
-      throw new WalNotStored(cause);
+      throw wrapError("WAL_NOT_STORED", "could not write WAL: ", cause);
     } finally {
       this.isWriting = false;
     }

@@ -2,6 +2,7 @@ import { mkdir, readdir, readFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { checkLabelsOfNewNode } from "../../config/label_checks.js";
+import { Failure } from "../../core/failure.js";
 import type { Credentials } from "../../core/ports.js";
 import type { Durable } from "../../core/state/durable.js";
 import type { OtherName } from "../../core/state/state.js";
@@ -26,7 +27,7 @@ import { checkArchiveOfCopy } from "./data_dir_checks.js";
 import { inactiveState, whyInactive } from "./inactive_node.js";
 import { completeRenewal } from "./renewal.js";
 import { stateReserve } from "./reserves.js";
-import { findDataDir, newIdentity, openState, StartRefused } from "./state.js";
+import { findDataDir, newIdentity, openState } from "./state.js";
 
 /** The resources that a sidecar needs first: directories, lock, state file, passwords and PostgreSQL binaries. */
 export type NodeEnvironment = Awaited<ReturnType<typeof openEnvironment>>;
@@ -48,9 +49,9 @@ export async function openEnvironment(
   await mkdir(stateDir, { recursive: true, mode: 0o711 });
   const reserve = stateReserve(stateDir);
   const locked = await reserve.retryOnDiskFull(() => lockDirectory(stateDir));
-  if (locked.kind === "refused") throw new StartRefused(locked.message);
+  if (locked.kind === "refused") throw new Failure("start_refused", locked.message);
   const dataLock = dataDir === join(node.data_dir, "pgdata") ? null : await lockData(dataDir);
-  if (dataLock?.kind === "refused") throw new StartRefused(dataLock.message);
+  if (dataLock?.kind === "refused") throw new Failure("start_refused", dataLock.message);
   const user = await chooseOsUser({ dataDir });
   const options = { configured: node.postgres.bin_dir, upgraded: node.postgres.upgrade_bin_dir, user, dataDir };
   // A witness has no PostgreSQL binaries.

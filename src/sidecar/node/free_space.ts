@@ -2,7 +2,8 @@
 
 import { stat, statfs } from "node:fs/promises";
 import { dirname } from "node:path";
-import { CodedError, errorParts, hasCode } from "../../platform/errors.js";
+import { Failure } from "../../core/failure.js";
+import { errorParts, hasCode } from "../../platform/errors.js";
 import { formatMegabytes, MB } from "../../platform/format.js";
 import { Periodic } from "../../platform/periodic.js";
 import { listExternalDirs } from "../../postgres/data_directory/external_dirs.js";
@@ -38,8 +39,8 @@ async function measure(path: string, extra?: ExtraReserve): Promise<Disk> {
   return { path, freeBytes: bavail * bsize, reserveBytes: Math.max(reserveBytes, (await extra?.(path)) ?? 0) };
 }
 
-function shortage(detail: string): CodedError {
-  return new CodedError("disk_full", `not enough disk space for the restore: ${detail}`, { hint: "enlarge the disk" });
+function shortage(detail: string): Failure {
+  return new Failure("disk_full", `not enough disk space for the restore: ${detail}`, { hint: "enlarge the disk" });
 }
 
 /**
@@ -69,7 +70,7 @@ export async function nameFullDisk(dir: string, error: unknown): Promise<unknown
   const full = disks.filter(({ freeBytes }) => freeBytes < FULL_BYTES);
   if (full.length === 0 && !reportsFullDisk(error)) return error;
   const paths = (full.length === 0 ? disks : full).map(({ path }) => path).join(" or ");
-  return new CodedError("disk_full", `the disk of ${paths || dir} is full: ${errorParts(error).reason}`, {
+  return new Failure("disk_full", `the disk of ${paths || dir} is full: ${errorParts(error).reason}`, {
     hint: "enlarge the disk or free space on it, and repeat the command",
     cause: error,
   });

@@ -5,9 +5,10 @@
 
 import { randomBytes } from "node:crypto";
 import { EventEmitter } from "node:events";
+import { errorCodeOf, Failure } from "../../core/failure.js";
 import type { CancelOutcome } from "../../core/messages/admin_requests.js";
 import type { LogEvent } from "../../core/messages/effects.js";
-import { CodedError, errorMessage } from "../../platform/errors.js";
+import { errorMessage } from "../../platform/errors.js";
 import { withTimeout } from "../../platform/polling.js";
 
 /** Less than `quorate cancel` waits for a response. */
@@ -98,7 +99,7 @@ export class Job {
   }
 
   fail(error: unknown, defaultCode: string): void {
-    this.error = { code: codeOf(error, defaultCode), message: errorMessage(error) };
+    this.error = { code: errorCodeOf(error, defaultCode), message: errorMessage(error) };
     this.end("failed");
   }
 
@@ -109,10 +110,6 @@ export class Job {
     this.endedMs = performance.now();
     this.onEnded();
   }
-}
-
-export function codeOf(error: unknown, defaultCode: string): string {
-  return error instanceof CodedError ? error.code : defaultCode;
 }
 
 /** The unfinished jobs of a node. */
@@ -176,7 +173,7 @@ export class JobRegistry extends EventEmitter<{ ended: [Job] }> {
     if (job.tooLate !== null) return { order, takenBack: false, reason: job.tooLate };
     const text = `job cancelled by an operator: ${order}`;
     this.logEvent({ kind: "note", level: "info", mark: "order_cancelled", text, data: { kind: "job" } });
-    await withTimeout(job.abort(new CodedError("cancelled", text)), STOP_WAIT_MS, () => undefined, { ref: false });
+    await withTimeout(job.abort(new Failure("cancelled", text)), STOP_WAIT_MS, () => undefined, { ref: false });
     if (job.state === "succeeded") return { order, takenBack: false, reason: "the job has just completed" };
     return { order, takenBack: true, reason: job.hasEnded ? "" : "the job is still stopping; check quorate status" };
   }

@@ -1,13 +1,14 @@
 /** Prepares `quorate psql --local` from the node's files and its private socket alone. */
+
 import { once } from "node:events";
 import { statSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { type NodeConfig, postgresDirOf } from "../../config/cluster_config.js";
+import { isFailure } from "../../core/failure.js";
 import { errorMessage, hasCode } from "../../platform/errors.js";
 import { readDataMajorVersionSync } from "../../postgres/binaries/selection.js";
 import { type AdminLogin, findAdminLogin } from "../../postgres/session/admin_login.js";
-import { LoginRefused } from "../../postgres/session/local_connector.js";
 import { socketDirsForClient, socketFile } from "../../postgres/session/socket_dir.js";
 import { durableCodec } from "../state_files/durable_codec.js";
 import { STATE_FILE_NAME } from "../state_files/state_file.js";
@@ -126,7 +127,7 @@ function accessFailure(node: NodeConfig, error: unknown): Failure {
 /** @param withRealPath replaces the temporary path of the socket in a message. */
 function loginFailure(error: unknown, withRealPath: (text: string) => string): Failure {
   const cause = error instanceof Error ? (error.cause ?? error) : error;
-  const isRefusal = error instanceof LoginRefused || (cause instanceof Error && "severity" in cause);
+  const isRefusal = isFailure(error, "LOGIN_REFUSED") || (cause instanceof Error && "severity" in cause);
   const kind = isRefusal && !hasCode(cause, CANNOT_CONNECT_NOW, QUERY_CANCELED) ? "refused" : "not_ready";
   return { kind, detail: withRealPath(errorMessage(error)) };
 }

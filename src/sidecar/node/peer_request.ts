@@ -1,10 +1,10 @@
 /** Calls the RPC of a feature on another sidecar. */
+import { Failure } from "../../core/failure.js";
 import { lookUp } from "../../core/lookup.js";
 import { type JsonRpc, jsonCall, sendAdminRequest } from "../../grpc/admin_request_client.js";
-import { CodedError } from "../../platform/errors.js";
 import type { NodeContext } from "./service.js";
 
-/** @throws CodedError `no_response` or `old_sidecar`. */
+/** @throws Failure `no_response` or `old_sidecar`. */
 export async function callPeer<Request, Response>(
   { core, config, certificates }: NodeContext,
   peer: { readonly id: string; readonly deadlineMs: number; readonly detectMs: number },
@@ -15,13 +15,13 @@ export async function callPeer<Request, Response>(
   const { id } = peer;
   const address = core.transport.reachedAt(id);
   const dataDir = lookUp(core.state?.volatile.peers, id)?.status?.facts.dataDir;
-  if (address === null || dataDir === undefined) throw new CodedError("no_response", `${id} is unreachable`);
+  if (address === null || dataDir === undefined) throw new Failure("no_response", `${id} is unreachable`);
   const target = { ...address, ...peer, dataDir, cluster: config.cluster, tls: certificates?.current() ?? null };
   const reply = await sendAdminRequest(target, jsonCall(rpc.method), JSON.stringify(request), signal);
   signal.throwIfAborted();
   if (reply.ok) return rpc.response.parse(JSON.parse(reply.result), { jitless: true });
-  if (reply.unimplemented !== true) throw new CodedError("no_response", `request to ${id} failed: ${reply.reason}`);
-  throw new CodedError("old_sidecar", `the sidecar of ${id} does not support ${rpc.command}`, {
+  if (reply.unimplemented !== true) throw new Failure("no_response", `request to ${id} failed: ${reply.reason}`);
+  throw new Failure("old_sidecar", `the sidecar of ${id} does not support ${rpc.command}`, {
     hint: "upgrade Quorate",
   });
 }

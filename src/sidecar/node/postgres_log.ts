@@ -1,9 +1,9 @@
 /** Wires the PostgreSQL log to the sidecar's output, where a container runtime collects it. */
 
+import { Failure } from "../../core/failure.js";
 import type { Log } from "../../platform/telemetry/log.js";
 import { LogForwarder } from "../../postgres/server/log_forwarder.js";
 import { serverPaths } from "../../postgres/server/start_options.js";
-import { StartRefused } from "./state.js";
 
 /** A start that fails during a reload does not close its forwarder, which would then duplicate every line. */
 let previous: LogForwarder | null = null;
@@ -16,7 +16,10 @@ export async function forwardPostgresLog(
 ): Promise<LogForwarder | null> {
   if (setting === "" || setting === "off") return null;
   if (setting !== "on")
-    throw new StartRefused(`invalid value for QUORATE_FORWARD_POSTGRES_LOG: "${setting}" is neither "on" nor "off"`);
+    throw new Failure(
+      "start_refused",
+      `invalid value for QUORATE_FORWARD_POSTGRES_LOG: "${setting}" is neither "on" nor "off"`,
+    );
   const logger = log.forwardingLogger();
   await previous?.close();
   previous = await LogForwarder.start({

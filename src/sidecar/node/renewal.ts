@@ -4,10 +4,12 @@
  * The running sidecar only writes a marker. The next one sets the data aside, replaces the state file and removes the
  * marker, before it starts anything.
  */
+
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import type { NodeConfig } from "../../config/cluster_config.js";
+import { Failure } from "../../core/failure.js";
 import { type Durable, initialDurable } from "../../core/state/durable.js";
 import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js";
 import { errorMessage } from "../../platform/errors.js";
@@ -17,7 +19,7 @@ import { discardClone } from "../../postgres/clone/base_backup.js";
 import { setDataAside, setWitnessWalAside } from "../../postgres/data_replacement/set_aside.js";
 import { finishSwap } from "../../postgres/data_replacement/swap.js";
 import { fence, releaseSharedMemory } from "../../postgres/server/fence.js";
-import { newIdentity, StartRefused } from "./state.js";
+import { newIdentity } from "./state.js";
 
 /** Contains the incarnation to replace. */
 export const RENEWAL_MARKER = "rejoin";
@@ -50,10 +52,10 @@ export async function completeRenewal(renewed: RenewedNode, stored: Durable): Pr
     await syncDirectory(renewed.stateDir);
     return durable;
   } catch (error) {
-    throw new StartRefused(
+    throw new Failure(
+      "rejoin_failed",
       `could not set the old data aside for quorate readmit: ${errorMessage(error)}. The data was not deleted. Hint: ` +
         "fix the error and start the sidecar again.",
-      "rejoin_failed",
     );
   }
 }

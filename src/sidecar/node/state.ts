@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { type ClusterConfig, type NodeConfig, postgresDirOf } from "../../config/cluster_config.js";
+import { Failure } from "../../core/failure.js";
 import type { Durable } from "../../core/state/durable.js";
 import { initialDurable, LOCATION_SUPERSEDED } from "../../core/state/durable.js";
 import { ACCEPT_LOST_WAL } from "../../core/view/lost_wal.js";
@@ -17,19 +18,6 @@ import { RENAMED_MARKER, StateFile } from "../state_files/state_file.js";
 import { setCorruptStateAside } from "./damaged_witness.js";
 
 const IDENTITY_BYTES = 8;
-
-/** The sidecar refuses to start. The message gives the operator the reason and a hint. */
-export class StartRefused extends Error {
-  override readonly name = "StartRefused";
-
-  /** @param code identifies the cause. The message may be reworded. */
-  constructor(
-    message: string,
-    readonly code = "start_refused",
-  ) {
-    super(message);
-  }
-}
 
 /** Generates a random ID for an incarnation or a sidecar start. */
 export function newIdentity(): string {
@@ -55,7 +43,7 @@ export async function openState(config: ClusterConfig, node: NodeConfig, directo
     );
   if (node.witness) await reserve.retryOnDiskFull(() => setCorruptStateAside(node, directory));
   const read = await file.read();
-  if (read.kind === "refused") throw new StartRefused(read.refusal.message, read.refusal.code);
+  if (read.kind === "refused") throw new Failure(read.refusal.code, read.refusal.message);
   const location = await directoryIdentity(directory);
   const stored = read.kind === "ok" ? read.value : initialDurable(cluster, node.id, newIdentity());
   // On the same host, the copied file would make this sidecar end the watchdog of the original's server.
@@ -95,6 +83,6 @@ function isNewCopy({ location: recorded, moved }: Durable, location: string | un
 /** Resolves the PostgreSQL data directory of this node. */
 export async function findDataDir(node: NodeConfig): Promise<string> {
   return realDataDir(postgresDirOf(node)).catch((error: Error) => {
-    throw new StartRefused(error.message);
+    throw new Failure("start_refused", error.message);
   });
 }

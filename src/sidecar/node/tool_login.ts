@@ -1,6 +1,7 @@
 /** The login of a backup tool that connects to the local server: design/sessions.md#sessions-of-programs */
+import { Failure } from "../../core/failure.js";
 import { errorMessage } from "../../platform/errors.js";
-import { RepositoryError, type ToolLogin } from "../../postgres/backup_repository/repository.js";
+import type { ToolLogin } from "../../postgres/backup_repository/repository.js";
 import { readDataMajorVersionSync } from "../../postgres/binaries/selection.js";
 import { findAdminLogin } from "../../postgres/session/admin_login.js";
 import { formatOptions, sqlOptions } from "../../postgres/session/startup_options.js";
@@ -25,6 +26,6 @@ export async function findToolLogin({ dataDir, ...server }: Server): Promise<Too
     };
   } catch (cause) {
     const reason = `could not find a login for the backup tool: ${errorMessage(cause)}`;
-    throw new RepositoryError("backup_tool_failed", reason, { cause });
+    throw new Failure("backup_tool_failed", reason, { cause });
   }
 }

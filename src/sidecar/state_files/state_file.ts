@@ -2,6 +2,7 @@ import { closeSync, constants, existsSync, fsync, open as openFile } from "node:
 import { type FileHandle, mkdir, open, readFile, realpath, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
+import { Failure } from "../../core/failure.js";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { errorMessage } from "../../platform/errors.js";
 import type { StateIdentity } from "./state_format.js";
@@ -101,10 +102,11 @@ export class StateFile<T> {
    */
   async write(identity: StateIdentity, value: T): Promise<void> {
     if (!this.#mayWrite)
-      throw misuse("not_read", `state file ${this.path} must be read successfully before it is written`);
-    if (this.#writing) throw misuse("write_in_progress", `another write of state file ${this.path} is in progress`);
+      throw new Failure("not_read", `state file ${this.path} must be read successfully before it is written`);
+    if (this.#writing)
+      throw new Failure("write_in_progress", `another write of state file ${this.path} is in progress`);
     if (identity.cluster !== this.#options.cluster || identity.node !== this.#options.node) {
-      throw misuse(
+      throw new Failure(
         "foreign",
         `state file ${this.path} belongs to node ${this.#options.node} of cluster ${this.#options.cluster}, not ` +
           `to node ${identity.node}`,
@@ -177,8 +179,4 @@ async function syncParents(directory: string): Promise<void> {
       if (error.code !== "EACCES" && error.code !== "EINVAL") throw error;
     });
   }
-}
-
-function misuse(code: string, message: string): Error {
-  return Object.assign(new Error(message), { code });
 }

@@ -3,7 +3,7 @@ import { Document } from "yaml";
 import { isLoopback } from "../../../config/hosts.js";
 import { DEFAULT_SUPERUSER } from "../../../config/resolve.js";
 import { CLUSTER_NAME } from "../../../config/schema.js";
-import { CodedError } from "../../../platform/errors.js";
+import { hasPublicCode } from "../../../core/failure.js";
 import { redactText } from "../../../platform/telemetry/redact.js";
 import { isConninfo } from "../../../postgres/session/conninfo.js";
 import { dropPrivilegesToOwner } from "../../../sidecar/node/privileges/command.js";
@@ -34,7 +34,7 @@ export async function planAdoption(
     const found = isConninfo(target) ? null : await findLocalConfig(target);
     return formatAdoptionConfig(plan, hostname(), await importManaged(server, found === null ? [] : [found]));
   } catch (error) {
-    if (!(error instanceof CodedError)) throw error;
+    if (!hasPublicCode(error)) throw error;
     const note = `Patroni's configuration is not included: ${error.message} Then specify it with --patroni.`;
     return formatAdoptionConfig({ ...plan, notes: [...plan.notes, note] }, hostname());
   }

@@ -2,11 +2,12 @@
 
 import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
 import { invalidConninfo } from "../../../cli/arguments/client_login.js";
+import { Failure } from "../../../core/failure.js";
 import { errorMessage } from "../../../platform/errors.js";
 import { readUserText, WHOLE_LINE } from "../../../platform/user_text.js";
 import {
   type Conninfo,
-  ConninfoError,
+  INVALID_CONNINFO,
   QUOTING_HINT,
   splitServers,
   TCP_KEEPALIVES,
@@ -49,11 +50,13 @@ export async function readSource(text: string, env: NodeJS.ProcessEnv): Promise<
     const others = Object.keys(parameters).filter((key) => !IN_SOURCE.includes(key));
     restrict(parameters, { ...Object.fromEntries(others.map((key) => [key, []])), ...MET });
     if (!SCRAM_METHODS.every((method) => authMethodsOf(parameters).includes(method)))
-      throw new ConninfoError(
+      throw new Failure(
+        INVALID_CONNINFO,
         `require_auth (PGREQUIREAUTH) must allow ${SCRAM_METHODS.join(" and ")}, as the sidecars do`,
       );
     // The whole cluster is copied, so the database is unused.
-    if (parameters.dbname?.includes("@")) throw new ConninfoError("the database name contains @", QUOTING_HINT);
+    if (parameters.dbname?.includes("@"))
+      throw new Failure(INVALID_CONNINFO, "the database name contains @", { hint: QUOTING_HINT });
     const [servers, user] = [serversOf(parameters), parameters.user || "postgres"];
     const passfile = parameters.passfile || env.PGPASSFILE;
     const given = parameters.password ?? env.PGPASSWORD;
@@ -67,7 +70,10 @@ export async function readSource(text: string, env: NodeJS.ProcessEnv): Promise<
 function serversOf(parameters: Conninfo): Source["servers"] {
   const all = splitServers(parameters).map(({ host = "", port = "5432" }) => {
     if (/^[\w.:-]+$/.test(host)) return { host, port: Number(port) };
-    throw new ConninfoError("expected the host names or IP addresses, as in postgres://USER@HOST:PORT,HOST:PORT");
+    throw new Failure(
+      INVALID_CONNINFO,
+      "expected the host names or IP addresses, as in postgres://USER@HOST:PORT,HOST:PORT",
+    );
   });
   return [...new Map(all.map((server) => [`${server.host} ${server.port}`, server])).values()];
 }
@@ -76,14 +82,14 @@ function tlsOf({ sslmode = "prefer", sslrootcert }: Conninfo): Pick<Source, "ssl
   // As in libpq, `require` verifies the certificate if there is a root certificate.
   const mode = sourceShape.shape.sslmode.parse(sslmode === "require" && sslrootcert ? "verify-ca" : sslmode);
   if ((mode === "verify-ca") !== Boolean(sslrootcert))
-    throw new ConninfoError("sslmode=verify-ca and sslrootcert (PGSSLROOTCERT) require each other");
+    throw new Failure(INVALID_CONNINFO, "sslmode=verify-ca and sslrootcert (PGSSLROOTCERT) require each other");
   return { sslmode: mode, ca: sslrootcert ? readRootCertificates(sslrootcert) : null };
 }
 
 function readPassword(path: string, { servers, user }: Pick<Source, "servers" | "user">): string {
   const keys = servers.map(({ host, port }) => ({ host, port: String(port), dbname: "postgres", user }));
   const password = passwordIn(readParameterFile("passfile", path, otherLogins(keys)), keys);
-  if (password === null) throw new ConninfoError(`${path} has no line for role ${user} on these servers`);
+  if (password === null) throw new Failure(INVALID_CONNINFO, `${path} has no line for role ${user} on these servers`);
   return password;
 }
 

@@ -2,6 +2,7 @@
 
 import { join } from "node:path";
 import type pg from "pg";
+import { isFailure } from "../../../core/failure.js";
 import { commaSeparated, literal, psqlCommand, sql } from "../../../core/sql_hint.js";
 import { connectionErrorMessage, hasCode } from "../../../platform/errors.js";
 import { decodeUserText, TRAILING_COMMENT } from "../../../platform/user_text.js";
@@ -9,8 +10,8 @@ import { findPostmaster, readPostmasterPid } from "../../../postgres/data_direct
 import { checkSetting, isRaised, rejectionReason } from "../../../postgres/managed_settings.js";
 import {
   type Conninfo,
-  ConninfoError,
   conninfo,
+  INVALID_CONNINFO,
   isConninfo,
   isUri,
   joinOptions,
@@ -19,7 +20,6 @@ import {
 } from "../../../postgres/session/conninfo.js";
 import { requireResponse } from "../../../postgres/session/deadline.js";
 import { destroyClient } from "../../../postgres/session/destroy_client.js";
-import { ScramRequired } from "../../../postgres/session/scram_client.js";
 import { foreignOptions } from "../../../postgres/session/startup_options.js";
 import { PASSWORD_MISSING, TLS_FAILED, TLS_REQUIRED } from "../../../postgres/session/user_connection.js";
 import { userParameters } from "../../../postgres/session/user_parameters.js";
@@ -197,7 +197,7 @@ function describeFailure(cause: unknown, socket?: Conninfo): string {
       `${message}. Hint: specify a password file (passfile=FILE, mode 600), or run this command as the PostgreSQL ` +
       "OS user (sudo -u postgres) and specify the data directory."
     );
-  if (causes.some((each) => each instanceof ScramRequired || each instanceof ConninfoError)) return message;
+  if (causes.some((each) => isFailure(each, "SCRAM_REQUIRED") || isFailure(each, INVALID_CONNINFO))) return message;
   if (any(TLS_FAILED, TLS_REQUIRED)) return `${message}. Hint: check the host, sslmode and sslrootcert.`;
   if (any(WRONG_SERVER)) return `${message}. Hint: check the hosts and target_session_attrs.`;
   if (any("ECONNREFUSED", "ENOENT"))

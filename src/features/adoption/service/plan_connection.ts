@@ -1,7 +1,9 @@
 /** Chooses the server of `adopt --plan` among those of a connection string, as libpq does. */
+
 import { randomInt } from "node:crypto";
 import { type Client, DatabaseError } from "pg";
-import { CodedError, hasCode } from "../../../platform/errors.js";
+import { Failure } from "../../../core/failure.js";
+import { hasCode } from "../../../platform/errors.js";
 import { type Conninfo, serverName } from "../../../postgres/session/conninfo.js";
 import { requireLiveServer, requireResponse } from "../../../postgres/session/deadline.js";
 import { destroyClient } from "../../../postgres/session/destroy_client.js";
@@ -47,7 +49,7 @@ async function connectIf(attrs: string, server: Conninfo, env: NodeJS.ProcessEnv
     if (attrs === "any") return client;
     const { rows } = await requireResponse(client, client.query<{ attrs: string[] }>(SESSION_ATTRS));
     if (rows[0]?.attrs.includes(attrs) === true) return client;
-    throw new CodedError(WRONG_SERVER, `${serverName(server)} does not satisfy target_session_attrs=${attrs}`);
+    throw new Failure(WRONG_SERVER, `${serverName(server)} does not satisfy target_session_attrs=${attrs}`);
   } catch (error) {
     destroyClient(client);
     throw error;

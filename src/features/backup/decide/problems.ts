@@ -1,9 +1,9 @@
 /** What `quorate status` reports about backups. */
 
+import type { Hinted } from "../../../core/failure.js";
 import { decodeMessage } from "../../../core/hints.js";
 import type { Problem } from "../../../core/messages/postgres_facts.js";
 import type { ProblemCode } from "../../../core/messages/status_codes.js";
-import type { Hinted } from "../../../platform/errors.js";
 import { formatDuration } from "../../../platform/format.js";
 import type { Gap } from "../../../postgres/backup_repository/continuity.js";
 import type { BaseBackup } from "../../../postgres/backup_repository/repository.js";

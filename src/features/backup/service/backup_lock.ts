@@ -1,6 +1,7 @@
 /** Runs one backup at a time. Older releases of pgBackRest, such as 2.45, take an advisory lock that fails a second. */
+
 import { setTimeout as sleep } from "node:timers/promises";
-import { CodedError } from "../../../platform/errors.js";
+import { Failure } from "../../../core/failure.js";
 
 const POLL_MS = 200;
 
@@ -19,7 +20,7 @@ export class BackupLock {
       onWait();
       if (this.holder.isDown() && !isDown())
         this.holder.abort.abort(
-          new CodedError(
+          new Failure(
             "backup_repository_timeout",
             "backup aborted: the repository is down, and a backup to the other one is waiting.",
           ),

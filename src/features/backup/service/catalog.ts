@@ -1,8 +1,8 @@
 /** The last known contents of the repository. Status and metrics read only this, and never wait for the repository. */
 
-import { errorParts, type Hinted } from "../../../platform/errors.js";
+import { errorCodeOf, type Hinted } from "../../../core/failure.js";
+import { errorParts } from "../../../platform/errors.js";
 import type { ReadOnlyRepository, RepositoryContents } from "../../../postgres/backup_repository/repository.js";
-import { codeOf } from "../../../sidecar/node/jobs.js";
 
 export class Catalog {
   /** Null until the repository has been read. `contents` is null if it has no stanza. */
@@ -34,7 +34,7 @@ export class Catalog {
       if (!signal.aborted && number > this.applied)
         this.failure = {
           count: (this.failure?.count ?? 0) + 1,
-          code: codeOf(error, "backup_tool_failed"),
+          code: errorCodeOf(error, "backup_tool_failed"),
           ...errorParts(error),
         };
       throw error;

@@ -1,26 +1,22 @@
 /** The backups of one leadership: creates the stanza, takes the due and the requested backups, and expires old ones. */
 
 import { setTimeout as sleep } from "node:timers/promises";
+import { errorCodeOf, Failure } from "../../../core/failure.js";
 import { lookUp } from "../../../core/lookup.js";
 import type { Blocked } from "../../../core/messages/nodes.js";
 import { whyKeep } from "../../../core/retention/rule.js";
 import type { Term } from "../../../core/wal/position.js";
 import type { BackupRequest } from "../../../json_output/backup.js";
-import { CodedError, errorMessage, hasCode, wrapError } from "../../../platform/errors.js";
+import { errorMessage, hasCode, wrapError } from "../../../platform/errors.js";
 import type { Logger } from "../../../platform/telemetry/log.js";
 import type { Gap } from "../../../postgres/backup_repository/continuity.js";
 import { refuseIfReplaced } from "../../../postgres/backup_repository/forks.js";
 import { backupsOfAllVersions } from "../../../postgres/backup_repository/major_version.js";
-import {
-  type BackupType,
-  type BaseBackup,
-  type Repository,
-  RepositoryError,
-} from "../../../postgres/backup_repository/repository.js";
+import type { BackupType, BaseBackup, Repository } from "../../../postgres/backup_repository/repository.js";
 import { describeRepository } from "../../../postgres/backup_repository/settings.js";
 import { VERDICT } from "../../../postgres/backup_repository/verdicts.js";
 import { firstTimelineOfVersion } from "../../../postgres/data_directory/history_file.js";
-import { codeOf, type JobRegistry } from "../../../sidecar/node/jobs.js";
+import type { JobRegistry } from "../../../sidecar/node/jobs.js";
 import { isOtherSystem, type NodeView, ownBackups } from "../../../sidecar/node/node_view.js";
 import type { RecoveryAnnotations } from "../annotations.js";
 import { damageProblem } from "../decide/problems.js";
@@ -117,7 +113,7 @@ export class BackupLeadership {
   /** A requested backup waits for a running one, but not for the delay after a failure. */
   request(request: Request): void {
     if (this.requests.length >= QUEUE_MAX)
-      throw new CodedError("backup_queue_full", `could not request a backup: ${QUEUE_MAX} others are already waiting.`);
+      throw new Failure("backup_queue_full", `could not request a backup: ${QUEUE_MAX} others are already waiting.`);
     this.requests.push(request);
     request.job.signal.addEventListener("abort", () => this.dequeue(request));
     this.tick();
@@ -142,7 +138,7 @@ export class BackupLeadership {
   /** Aborts the running backup. Resolves when the tool has exited. */
   async end(why: string): Promise<void> {
     const hint = "a scheduled backup is taken again automatically; repeat quorate backup now";
-    const reason = new CodedError("backup_aborted", `backup aborted: ${why}`, { hint });
+    const reason = new Failure("backup_aborted", `backup aborted: ${why}`, { hint });
     this.ended.abort(reason);
     for (const { job } of this.requests.splice(0)) job.fail(reason, reason.code);
     await this.work;
@@ -185,7 +181,7 @@ export class BackupLeadership {
     if (backup !== undefined) await repository.annotate(backup.label, annotations, this.ended.signal);
     const stored = (await catalog.refresh(this.ended.signal))?.backups.find((each) => each.label === backup?.label);
     if (stored && Object.entries(annotations).some(([name, value]) => lookUp(stored.annotations, name) !== value))
-      throw new RepositoryError("backup_tool_failed", `backup ${stored.label} lacks the annotation that was added.`);
+      throw new Failure("backup_tool_failed", `backup ${stored.label} lacks the annotation that was added.`);
     job.succeed();
   }
 
@@ -198,8 +194,7 @@ export class BackupLeadership {
   private view(): NodeView {
     this.ended.signal.throwIfAborted();
     const view = this.options.view();
-    if (view === null)
-      throw new CodedError("backup_aborted", `backup aborted: ${this.options.self} is not the leader.`);
+    if (view === null) throw new Failure("backup_aborted", `backup aborted: ${this.options.self} is not the leader.`);
     return view;
   }
 
@@ -235,7 +230,7 @@ export class BackupLeadership {
       if (cancelled !== null && request === null) this.postponedUntilMs = performance.now() + POSTPONE_MS;
       const { signal } = cancelled ?? this.ended;
       const error = signal.aborted ? signal.reason : cause;
-      const [code, message] = [codeOf(error, "backup_failed"), errorMessage(error)];
+      const [code, message] = [errorCodeOf(error, "backup_failed"), errorMessage(error)];
       this.running?.fail(error, code);
       if (signal.aborted && this.running !== null) logger.warn({ mark: "backup_aborted" }, message);
       // A result that could not be stored is no failed backup. Its sender reports the error.
@@ -268,21 +263,20 @@ export class BackupLeadership {
     if (contents === null) {
       await repository.initialize(signal);
       contents = await catalog.refresh(signal);
-      if (contents === null)
-        throw new RepositoryError("backup_tool_failed", `could not find ${name} after creating it.`);
+      if (contents === null) throw new Failure("backup_tool_failed", `could not find ${name} after creating it.`);
       logger.info({ mark: "backup_repository_created" }, `created ${name}`);
       await this.options.wakeArchiver();
     }
     const view = this.view();
     if (isOtherSystem(contents, view))
-      throw new RepositoryError(
+      throw new Failure(
         "backup_repository_mismatch",
         `could not use ${name}: it belongs to the system identifier ${contents.systemIdentifier}, and this cluster ` +
           `has ${view.systemIdentifier}.`,
       );
     this.requireNotReplaced();
     if (contents.upgradedTo !== undefined)
-      throw new RepositoryError(
+      throw new Failure(
         "backup_repository_mismatch",
         `could not use ${name}: it has been upgraded to PostgreSQL ${contents.upgradedTo}, and this cluster runs an older version.`,
       );
@@ -295,7 +289,7 @@ export class BackupLeadership {
     await repository.upgrade(firstTimelineOfVersion(this.view().history, await segmentBytes()), this.ended.signal);
     const contents = await catalog.refresh(this.ended.signal);
     if (contents === null || contents.needsUpgrade)
-      throw new RepositoryError("backup_tool_failed", `could not upgrade ${name}: it still lists the old version.`);
+      throw new Failure("backup_tool_failed", `could not upgrade ${name}: it still lists the old version.`);
     logger.info({ mark: "backup_repository_upgraded" }, `upgraded ${name} to PostgreSQL ${contents.major}`);
     await wakeArchiver();
   }
@@ -322,7 +316,7 @@ export class BackupLeadership {
     job.signal.throwIfAborted();
     while (!(await this.isArchiving())) {
       if (this.needsRestart)
-        throw new CodedError(
+        throw new Failure(
           "backup_needs_restart",
           "could not take a backup: archive_mode is off until PostgreSQL restarts",
           { hint: "run quorate restart --all --pending" },
@@ -370,7 +364,7 @@ export class BackupLeadership {
     if (backup.isDamaged === true) {
       const { code, text, next } = damageProblem(backup);
       logger.warn({ mark: "backup_damaged", label }, text);
-      throw new CodedError(code, `${text}. The log of ${self} names the files`, { hint: next });
+      throw new Failure(code, `${text}. The log of ${self} names the files`, { hint: next });
     }
     const kept = startsHistory ? null : await this.expire(job);
     if (kept !== null)
@@ -434,6 +428,6 @@ export class BackupLeadership {
   }
 }
 
-function keptError({ reason, nextStep }: Blocked<string>): CodedError {
-  return new CodedError("backups_kept", `no backup was expired: ${reason}`, { hint: nextStep });
+function keptError({ reason, nextStep }: Blocked<string>): Failure {
+  return new Failure("backups_kept", `no backup was expired: ${reason}`, { hint: nextStep });
 }

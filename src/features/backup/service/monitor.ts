@@ -2,11 +2,12 @@
 
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
+import type { Hinted } from "../../../core/failure.js";
 import type { Problem } from "../../../core/messages/postgres_facts.js";
 import type { History } from "../../../core/wal/history.js";
 import { type Lsn, maxLsn, minLsn } from "../../../core/wal/lsn.js";
 import type { BackupListJson, BackupStatusJson } from "../../../json_output/backup.js";
-import { errorParts, type Hinted, hasCode } from "../../../platform/errors.js";
+import { errorParts, hasCode } from "../../../platform/errors.js";
 import { Mutex } from "../../../platform/mutex.js";
 import { ArchiveContinuity, type Gap } from "../../../postgres/backup_repository/continuity.js";
 import type { Repository, RepositoryContents } from "../../../postgres/backup_repository/repository.js";

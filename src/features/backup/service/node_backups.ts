@@ -1,17 +1,17 @@
 /** One repository on a data node: polls it, takes backups while it leads, and serves `quorate backup`. */
 
+import { errorCodeOf, Failure } from "../../../core/failure.js";
 import type { Problem } from "../../../core/messages/postgres_facts.js";
 import { isOnlyWarning } from "../../../core/messages/status_codes.js";
 import type { Term } from "../../../core/wal/position.js";
 import type { BackupListJson, BackupRequest, BackupResponse, BackupStatusJson } from "../../../json_output/backup.js";
 import type { Duty } from "../../../platform/duties.js";
-import { CodedError, errorMessage } from "../../../platform/errors.js";
+import { errorMessage } from "../../../platform/errors.js";
 import { Periodic } from "../../../platform/periodic.js";
 import type { Logger } from "../../../platform/telemetry/log.js";
 import { severalRepositories } from "../../../postgres/backup_repository/pgbackrest/setup.js";
 import { aboutRepository } from "../../../postgres/backup_repository/read_each.js";
 import { repositoryId } from "../../../postgres/backup_repository/settings.js";
-import { codeOf } from "../../../sidecar/node/jobs.js";
 import {
   damageProblem,
   failureProblem,
@@ -111,7 +111,7 @@ export class NodeBackups {
   /** Resolves when all tools have exited. */
   async close(): Promise<void> {
     const why = `the sidecar of ${this.options.self} was stopped or reloaded`;
-    this.closed.abort(new CodedError("sidecar_stopping", why));
+    this.closed.abort(new Failure("sidecar_stopping", why));
     this.endLeadership(why);
     await Promise.all([this.ending, this.polling, this.verifier.close(why), this.failures.close()]);
   }
@@ -136,7 +136,7 @@ export class NodeBackups {
       return { kind: "list", list: await this.list(this.closed.signal) };
     } catch (error) {
       const message = `${this.options.self}: ${errorMessage(error)}`;
-      return { kind: "refused", code: codeOf(error, "backup_request_failed"), message };
+      return { kind: "refused", code: errorCodeOf(error, "backup_request_failed"), message };
     }
   }
 
@@ -146,9 +146,9 @@ export class NodeBackups {
     const known = this.jobs.get(request.id);
     if (this.scheduled?.job.id === request.id) this.scheduled.polledMs = performance.now();
     if (known !== undefined) return known;
-    if (request.kind === "poll") throw new CodedError("job_unknown", "the sidecar was restarted or reloaded");
+    if (request.kind === "poll") throw new Failure("job_unknown", "the sidecar was restarted or reloaded");
     const isScheduled = request.kind === "verify" && request.scheduled === true;
-    if (isScheduled && this.hasOtherJob()) throw new CodedError("node_busy", OTHER_JOB);
+    if (isScheduled && this.hasOtherJob()) throw new Failure("node_busy", OTHER_JOB);
     const cause = isScheduled ? "scheduled" : `requested by ${request.cause}`;
     const job = new BackupJob(
       request.id,
@@ -161,7 +161,7 @@ export class NodeBackups {
     else {
       this.updateLeadership();
       if (this.leadership === null)
-        throw new CodedError("no_leader", "could not start the job: the leader has changed", { hint: "try again" });
+        throw new Failure("no_leader", "could not start the job: the leader has changed", { hint: "try again" });
       this.leadership.request({ ...request, job, cause });
     }
     if (isScheduled)
@@ -179,8 +179,7 @@ export class NodeBackups {
   private abortUnwantedTest(): void {
     if (this.scheduled === null || this.scheduled.job.hasEnded) return;
     const { job, timeline, polledMs } = this.scheduled;
-    const abort = (why: string) =>
-      void job.abort(new CodedError("verification_aborted", `verification aborted: ${why}`));
+    const abort = (why: string) => void job.abort(new Failure("verification_aborted", `verification aborted: ${why}`));
     if (this.hasOtherJob()) abort(OTHER_JOB);
     else if (this.monitor.situation()?.history.timeline !== timeline) abort("the leader has changed");
     else if (performance.now() - polledMs > UNPOLLED_MS) abort("the leader has postponed it, or is unreachable");

@@ -2,12 +2,12 @@
 
 import type { NodeConfig } from "../../../config/cluster_config.js";
 import { asFileKeys } from "../../../config/stored_configuration.js";
+import { errorCodeOf } from "../../../core/failure.js";
 import type { BackupResponse } from "../../../json_output/backup.js";
 import { errorMessage } from "../../../platform/errors.js";
 import { describeRepository } from "../../../postgres/backup_repository/settings.js";
 import { chooseSource, listAllBackups } from "../../../postgres/backup_repository/source.js";
 import type { NodeEnvironment } from "../../../sidecar/node/environment.js";
-import { codeOf } from "../../../sidecar/node/jobs.js";
 import { repositoriesOf } from "../../../sidecar/node/repositories.js";
 import { storedConfigurationIn } from "../annotations.js";
 
@@ -33,6 +33,6 @@ export async function readStoredConfiguration(
     const schema = "quorate.backup_configuration/1";
     return { kind: "configuration", stored: { schema, label: stored.label, ...asFileKeys(stored.configuration) } };
   } catch (error) {
-    return refused(codeOf(error, "backup_request_failed"), errorMessage(error));
+    return refused(errorCodeOf(error, "backup_request_failed"), errorMessage(error));
   }
 }

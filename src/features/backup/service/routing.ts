@@ -1,10 +1,10 @@
 /** Passes a request of `quorate backup` to the repository that it concerns. */
 
+import { errorCodeOf } from "../../../core/failure.js";
 import type { BackupRequest, BackupResponse } from "../../../json_output/backup.js";
 import { errorMessage } from "../../../platform/errors.js";
 import { readEach } from "../../../postgres/backup_repository/read_each.js";
 import { type BackupConfig, describeRepository } from "../../../postgres/backup_repository/settings.js";
-import { codeOf } from "../../../sidecar/node/jobs.js";
 import { withRepoOption } from "../decide/problems.js";
 import type { NodeBackups } from "./node_backups.js";
 
@@ -30,7 +30,10 @@ export async function routeRequest(
   );
 }
 
-const errorJson = (error: unknown) => ({ code: codeOf(error, "backup_request_failed"), message: errorMessage(error) });
+const errorJson = (error: unknown) => ({
+  code: errorCodeOf(error, "backup_request_failed"),
+  message: errorMessage(error),
+});
 
 async function listBoth(all: readonly Served[], signal: AbortSignal): Promise<BackupResponse | undefined> {
   try {

@@ -2,8 +2,9 @@
 
 import { mkdir, readdir, rm, rmdir } from "node:fs/promises";
 import { join } from "node:path";
+import { Failure } from "../../../core/failure.js";
 import { writeFileDurably } from "../../../platform/durable_files.js";
-import { CodedError, hasCode } from "../../../platform/errors.js";
+import { hasCode } from "../../../platform/errors.js";
 import { exists } from "../../../platform/exists.js";
 import { chownToUser, type OsUser } from "../../../platform/process/os_user.js";
 import { killPrivateServer } from "../../../postgres/private_server/launch.js";
@@ -41,7 +42,7 @@ export class ScratchDirectory {
     if (names === null) return;
     // A crash can leave the marker's temporary file.
     if (names.length > 0 && !names.some((name) => name.startsWith(MARKER)))
-      throw new CodedError("scratch_directory_in_use", `${root} was not created by Quorate`, { hint: "rename it" });
+      throw new Failure("scratch_directory_in_use", `${root} was not created by Quorate`, { hint: "rename it" });
     if (await exists(this.dataDir)) await killPrivateServer(this.dataDir);
     for (const name of [...names.filter((each) => each !== MARKER), MARKER])
       await rm(join(root, name), { recursive: true, force: true });

@@ -2,12 +2,12 @@
 
 import { randomBytes } from "node:crypto";
 import { nextRunMs } from "../../../config/cron.js";
+import { errorCodeOf, Failure } from "../../../core/failure.js";
 import { decodeMessage } from "../../../core/hints.js";
 import type { BackupRequest, BackupResponse, JobJson } from "../../../json_output/backup.js";
-import { CodedError, errorMessage, errorParts, hasCode } from "../../../platform/errors.js";
+import { errorMessage, errorParts, hasCode } from "../../../platform/errors.js";
 import type { Logger } from "../../../platform/telemetry/log.js";
 import type { BackupConfig } from "../../../postgres/backup_repository/settings.js";
-import { codeOf } from "../../../sidecar/node/jobs.js";
 import type { TestNode } from "../decide/test_nodes.js";
 import { nextTest, resultsOf, type TestResult } from "../decide/verification.js";
 import { HOUR_MS, retryDelayMs, type Situation } from "../decide.js";
@@ -95,7 +95,7 @@ export class TestSchedule {
         reasons.push(errorParts(error).reason);
       }
     }
-    throw new CodedError("no_test_node", reasons.join("; ") || "no standby is streaming");
+    throw new Failure("no_test_node", reasons.join("; ") || "no standby is streaming");
   }
 
   /** A node that commits have come to depend on is not polled, which ends its test unless that is over soon. */
@@ -103,7 +103,7 @@ export class TestSchedule {
     this.notBeforeMs = performance.now() + POLL_MS;
     const { obstacle = `${node} is not streaming` } = this.options.testNodes().find((each) => each.id === node) ?? {};
     try {
-      if (obstacle !== null) throw new CodedError("verification_aborted", obstacle);
+      if (obstacle !== null) throw new Failure("verification_aborted", obstacle);
       this.running = { job: await this.request(node, { kind: "poll", id }), polledMs: performance.now() };
     } catch (error) {
       if (hasCode(error, "job_unknown") || performance.now() - polledMs > UNPOLLED_MS) throw error;
@@ -115,7 +115,7 @@ export class TestSchedule {
 
   private finish(job: JobJson): void {
     const results = resultsOf(job);
-    if (job.error !== null && results.length === 0) throw new CodedError(job.error.code, job.error.message);
+    if (job.error !== null && results.length === 0) throw new Failure(job.error.code, job.error.message);
     this.running = null;
     if (job.error !== null && !this.hasFailedOnce) [this.hasFailedOnce, this.avoided] = [true, job.node];
     else [this.hasFailedOnce, this.avoided, this.unstored] = [false, null, results];
@@ -125,14 +125,14 @@ export class TestSchedule {
     const job = new BackupJob(result.kind, "verify", this.options.self, "scheduled");
     this.leadership.request({ ...result, id: job.id, job, cause: "schedule" });
     await job.ended;
-    if (job.error !== null) throw new CodedError(job.error.code, `could not store the result: ${job.error.message}`);
+    if (job.error !== null) throw new Failure(job.error.code, `could not store the result: ${job.error.message}`);
     this.unstored.shift();
   }
 
   /** A test that fails late, as on a disk that fills up, must not run all the time. */
   private postpone(error: unknown): void {
     const { repository, logger } = this.options;
-    const [code, message] = [codeOf(error, "verification_incomplete"), errorMessage(error)];
+    const [code, message] = [errorCodeOf(error, "verification_incomplete"), errorMessage(error)];
     const count = (this.failure?.count ?? 0) + 1;
     const { verify } = repository.config.schedule;
     const untilNextMs = ((verify && nextRunMs(verify, Date.now())) || Date.now() + HOUR_MS) - Date.now();
@@ -149,9 +149,9 @@ export class TestSchedule {
     const response = await this.options.send(node, request);
     if (response.kind === "refused") {
       const { reason, hint } = decodeMessage(response.message);
-      throw new CodedError(response.code, reason, { hint });
+      throw new Failure(response.code, reason, { hint });
     }
-    if (response.kind !== "job") throw new CodedError("invalid_response", `unrecognized response format from ${node}`);
+    if (response.kind !== "job") throw new Failure("invalid_response", `unrecognized response format from ${node}`);
     return response.job;
   }
 }

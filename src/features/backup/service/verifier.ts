@@ -1,12 +1,12 @@
 /** Runs one verification at a time on this node, and keeps a failure for `quorate status`. */
 
+import { errorCodeOf, Failure } from "../../../core/failure.js";
 import type { Problem } from "../../../core/messages/postgres_facts.js";
 import type { History } from "../../../core/wal/history.js";
-import { CodedError, wrapError } from "../../../platform/errors.js";
+import { wrapError } from "../../../platform/errors.js";
 import { withTimeout } from "../../../platform/polling.js";
 import type { Logger } from "../../../platform/telemetry/log.js";
 import type { BaseBackup } from "../../../postgres/backup_repository/repository.js";
-import { codeOf } from "../../../sidecar/node/jobs.js";
 import { verificationProblem } from "../decide/problems.js";
 import { backupJson } from "../decide/summary.js";
 import { lastTest } from "../decide/verification.js";
@@ -64,8 +64,7 @@ export class Verifier {
   /** Resolves when the job has started, and rejects if it cannot start. @param label null for the newest backup. */
   async start(job: BackupJob, label: string | null, cause: string): Promise<void> {
     const { monitor, restore, logger } = this.options;
-    if (this.scratch.isBusy)
-      throw new CodedError("verification_running", "another verification is running on this node");
+    if (this.scratch.isBusy) throw new Failure("verification_running", "another verification is running on this node");
     this.scratch.isBusy = true;
     try {
       await Promise.all([monitor.poll(this.closed.signal), this.scratch.work]);
@@ -82,7 +81,7 @@ export class Verifier {
   }
 
   async close(why: string): Promise<void> {
-    this.closed.abort(new CodedError("verification_aborted", `verification aborted: ${why}`));
+    this.closed.abort(new Failure("verification_aborted", `verification aborted: ${why}`));
     await withTimeout(this.scratch.work, CLOSE_MS, () => undefined);
   }
 
@@ -105,18 +104,18 @@ export class Verifier {
   private choose(label: string | null): Omit<Verification, "job" | "signal"> {
     const situation = this.options.monitor.situation();
     if (situation === null)
-      throw new CodedError("no_leader", "could not determine the current history: this node follows no leader");
+      throw new Failure("no_leader", "could not determine the current history: this node follows no leader");
     const backup = usable(situation).find((each) => label === null || each.label === label);
     if (backup !== undefined)
       return { backup, history: situation.history, systemIdentifier: situation.systemIdentifier };
     if (label === null)
-      throw new CodedError("no_backup", "the current history has no backup", {
+      throw new Failure("no_backup", "the current history has no backup", {
         hint: "wait for a backup that quorate backup list shows in progress, or run quorate backup now",
       });
     const hint = "run quorate backup list";
     throw situation.backups.some((each) => each.label === label)
-      ? new CodedError("backup_not_in_history", `backup ${label} is not part of the current history`, { hint })
-      : new CodedError("backup_not_found", `the repository has no backup ${label}`, { hint });
+      ? new Failure("backup_not_in_history", `backup ${label} is not part of the current history`, { hint })
+      : new Failure("backup_not_found", `the repository has no backup ${label}`, { hint });
   }
 
   private async run(verification: Verification): Promise<void> {
@@ -124,7 +123,7 @@ export class Verifier {
     const { restore, failures, logger } = this.options;
     const { label } = backup;
     const error = await restore.run(verification).then(
-      (): CodedError | null => job.signal.reason ?? null,
+      (): Failure | null => job.signal.reason ?? null,
       (cause: unknown) => this.classify(job, label, cause),
     );
     job.tooLate = "the verification has ended, and its files are being removed";
@@ -141,7 +140,7 @@ export class Verifier {
   }
 
   /** Only a failed check is evidence against the backup. */
-  private async classify(job: BackupJob, label: string, cause: unknown): Promise<CodedError> {
+  private async classify(job: BackupJob, label: string, cause: unknown): Promise<Failure> {
     if (job.signal.aborted) return job.signal.reason;
     const { monitor } = this.options;
     const { signal } = this.closed;
@@ -151,11 +150,11 @@ export class Verifier {
     );
     if (signal.aborted) return signal.reason;
     if (monitor.situation()?.backups.some((each) => each.label === label) === false)
-      return new CodedError("backup_expired", `backup ${label} expired during the verification`, {
+      return new Failure("backup_expired", `backup ${label} expired during the verification`, {
         hint: "run it again",
       });
     if (!isReadable || !job.checks.some(({ result }) => result === "failed"))
-      return wrapError(codeOf(cause, "verification_incomplete"), `could not verify backup ${label}: `, cause);
+      return wrapError(errorCodeOf(cause, "verification_incomplete"), `could not verify backup ${label}: `, cause);
     const error = wrapError("backup_verification_failed", `backup ${label} failed its verification: `, cause);
     this.options.failures.verification = { label, message: error.message, atMs: Date.now() };
     return error;

@@ -1,11 +1,15 @@
+import { Failure, type FailureOptions } from "../../../core/failure.js";
 import type { FeedFailure } from "../api.js";
 
-export class FeedError extends Error implements FeedFailure {
+/** Public in `quorate/feed`. */
+export class FeedError extends Failure implements FeedFailure {
   override readonly name = "FeedError";
-  readonly code: FeedFailure["code"];
 
-  constructor(code: FeedFailure["code"], message: string) {
-    super(message);
-    this.code = code;
+  constructor(
+    override readonly code: FeedFailure["code"],
+    reason: string,
+    options?: FailureOptions,
+  ) {
+    super(code, reason, options);
   }
 }

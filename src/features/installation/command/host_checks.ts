@@ -2,9 +2,10 @@
 
 import { createServer, isIP } from "node:net";
 import { join } from "node:path";
-import { CommandFailed, EXIT, errorCodeOf } from "../../../admin_client/errors.js";
+import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
 import { type ClusterConfig, hasCommitGuard, type NodeConfig, postgresDirOf } from "../../../config/cluster_config.js";
 import { isLoopback, isOnThisHost } from "../../../config/hosts.js";
+import { errorCodeOf } from "../../../core/failure.js";
 import { errorMessage, hasCode } from "../../../platform/errors.js";
 import { exists } from "../../../platform/exists.js";
 import { hostResolver } from "../../../platform/host_resolver.js";

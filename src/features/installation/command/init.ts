@@ -2,6 +2,7 @@
  * `quorate init`: creates whatever is missing in the administrator's working directory. A bundle links to the
  * configuration and certificates instead of copying them, so that an edit or a renewal cannot leave it outdated.
  */
+
 import { realpath } from "node:fs/promises";
 import { dirname, isAbsolute, join, relative, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
@@ -11,6 +12,7 @@ import type { ClusterConfig, NodeConfig } from "../../../config/cluster_config.j
 import { loadConfig } from "../../../config/load.js";
 import { formatProblem, type Problem } from "../../../config/problems.js";
 import { CLUSTER_NAME } from "../../../config/schema.js";
+import { isFailure } from "../../../core/failure.js";
 import { errorMessage } from "../../../platform/errors.js";
 import { exists, readIfExists } from "../../../platform/exists.js";
 import type { Identity } from "../../../platform/tls/identity.js";
@@ -170,9 +172,7 @@ async function writeCertificates(
   dir: string,
 ): Promise<string[]> {
   // Imported lazily, because the module is large and help does not need it.
-  const { CertificateDirError, identityDir, isOutdated, writeCertificateDir } = await import(
-    "../../../platform/tls/certificate_dir.js"
-  );
+  const { identityDir, isOutdated, writeCertificateDir } = await import("../../../platform/tls/certificate_dir.js");
   const { cluster } = config;
   const ca = tlsPathsIn(dir).ca;
   if (config.founded && !(await exists(ca)))
@@ -213,7 +213,7 @@ async function writeCertificates(
     days: CERTIFICATE_DAYS,
     nowMs: Date.now(),
   }).catch((error: unknown) => {
-    if (!(error instanceof CertificateDirError)) throw error;
+    if (!isFailure(error, "INVALID_CERTIFICATE_DIR")) throw error;
     throw new CommandFailed(EXIT.failed, "tls_init_failed", `could not create certificates: ${errorMessage(error)}`);
   });
   for (const { identity } of members) await requireUsable(tlsPathsIn(identityDir(dir, identity)), cluster, identity);

@@ -2,7 +2,7 @@
 
 import { createPrivateKey, type X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
-import { CodedError } from "../../../platform/errors.js";
+import { Failure } from "../../../core/failure.js";
 import { type CertificatePair, canIssue, issue, newAuthority } from "../../../platform/tls/authority.js";
 import { type Identity, uriOf } from "../../../platform/tls/identity.js";
 import { parseCertificates } from "../../../platform/tls/material.js";
@@ -33,7 +33,7 @@ export interface Authority {
 /**
  * Creates the CA unless it exists, and verifies that it has signed all existing certificates. Pods with certificates
  * from two CAs would reject each other.
- * @throws CodedError `ca_missing`, `ca_invalid` or `ca_mismatch`.
+ * @throws Failure `ca_missing`, `ca_invalid` or `ca_mismatch`.
  */
 export async function ensureAuthority(
   store: SecretStore,
@@ -58,7 +58,7 @@ export async function ensureAuthority(
   const signer = await findSigner(name, authorities, key, nowMs);
   const untrusted = [...existing].filter(([, leaf]) => !authorities.some(({ publicKey }) => leaf.verify(publicKey)));
   if (untrusted.length > 0)
-    throw new CodedError(
+    throw new Failure(
       "ca_mismatch",
       `could not issue certificates: the CA in Secret "${name}" did not sign the certificates in these Secrets: ` +
         `${untrusted.map(([secret]) => secret).join(", ")}`,
@@ -68,8 +68,8 @@ export async function ensureAuthority(
   return { result, trusted, signer: { cert: signer.toString(), key } };
 }
 
-function missingAuthority(name: string, certificates: readonly string[]): CodedError {
-  return new CodedError(
+function missingAuthority(name: string, certificates: readonly string[]): Failure {
+  return new Failure(
     "ca_missing",
     `could not issue certificates: the CA's Secret "${name}" does not exist, but these Secrets have certificates: ` +
       `${certificates.join(", ")}`,
@@ -83,7 +83,7 @@ function missingAuthority(name: string, certificates: readonly string[]): CodedE
 
 async function findSigner(name: string, authorities: readonly X509Certificate[], key: string, nowMs: number) {
   const invalid = (detail: string, hint: string) =>
-    new CodedError("ca_invalid", `could not use the CA in Secret "${name}": ${detail}`, { hint });
+    new Failure("ca_invalid", `could not use the CA in Secret "${name}": ${detail}`, { hint });
   const signer = authorities.find((each) => each.ca && hasKey(each, key));
   if (signer === undefined)
     throw invalid("ca.crt has no CA certificate that matches ca.key", "restore the Secret from a backup");

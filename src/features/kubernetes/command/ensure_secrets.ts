@@ -1,6 +1,6 @@
 /** The logic of `quorate kubernetes secrets`. */
 
-import { CodedError } from "../../../platform/errors.js";
+import { type Failure, hasPublicCode } from "../../../core/failure.js";
 import type { KubernetesApi } from "../api.js";
 import { type CertificateSecret, ensureAuthority, ensureCertificate, type IssueOptions } from "./certificates.js";
 import { type ConnectionSecret, ensureConnection, ensurePassword, type PasswordSecret } from "./passwords.js";
@@ -22,7 +22,7 @@ export interface SecretsRequest extends IssueOptions {
 
 export interface SecretsOutcome {
   readonly secrets: readonly SecretResult[];
-  readonly failures: readonly CodedError[];
+  readonly failures: readonly Failure[];
 }
 
 /** Continues after a failure, so that a problem with one Secret does not let the certificates in the others expire. */
@@ -30,9 +30,9 @@ export async function ensureSecrets(api: KubernetesApi, request: SecretsRequest)
   const { cluster, ca, certificates, timeoutMs, warn, nowMs } = request;
   const store = new SecretStore(api, cluster, performance.now() + timeoutMs, warn);
   const secrets: SecretResult[] = [];
-  const failures: CodedError[] = [];
+  const failures: Failure[] = [];
   const recordFailure = (error: unknown): null => {
-    if (!(error instanceof CodedError)) throw error;
+    if (!hasPublicCode(error)) throw error;
     failures.push(error);
     return null;
   };

@@ -1,7 +1,7 @@
 /** Secrets with a password, which is generated once, and the keys that are derived from it. */
 
 import { randomInt } from "node:crypto";
-import { CodedError } from "../../../platform/errors.js";
+import { Failure } from "../../../core/failure.js";
 import type { StringMap } from "../api.js";
 import { type ConnectionFields, driverUris } from "./driver_uris.js";
 import type { Desired, SecretResult, SecretStore } from "./store.js";
@@ -60,7 +60,7 @@ function newPassword(): string {
 /** Some consumers of a password strip a final newline and others do not, so no derived value would suit all. */
 function requireOneLine(name: string, password: string): string {
   if (!/[\r\n\0]/.test(password)) return password;
-  throw new CodedError(
+  throw new Failure(
     "password_invalid",
     `could not use the password in Secret "${name}": it contains a line break or a null byte`,
     { hint: "store it without a final newline" },

@@ -1,8 +1,8 @@
 /** Writes Secrets so that concurrent or interrupted runs cannot overwrite each other's values. */
 
 import { setTimeout as sleep } from "node:timers/promises";
+import { Failure } from "../../../core/failure.js";
 import { lookUp } from "../../../core/lookup.js";
-import { CodedError } from "../../../platform/errors.js";
 import { ApiError, type ApiObject, ARGO_CD_ANNOTATIONS, type KubernetesApi, type StringMap } from "../api.js";
 
 const FIRST_DELAY_MS = 100;
@@ -46,7 +46,7 @@ export class SecretStore {
   /**
    * Makes at most one write, which succeeds only if the Secret is still as it was read. Otherwise it starts again.
    * @param isOptional selects the keys that only cause a warning if the Secret may not be changed.
-   * @throws CodedError `secret_not_owned`, `kubernetes_api_failed`, or an error of `desired`.
+   * @throws Failure `secret_not_owned`, `kubernetes_api_failed`, or an error of `desired`.
    */
   ensure(
     name: string,
@@ -78,7 +78,7 @@ export class SecretStore {
       return { action: "kept", values };
     }
     if (isForeign)
-      throw new CodedError("secret_not_owned", problem, {
+      throw new Failure("secret_not_owned", problem, {
         hint:
           `use another name, or allow changes with \`kubectl label --overwrite -n ${this.api.namespace} secret ` +
           `${name} ${ownLabels.map((label) => label.join("=")).join(" ")}\``,
@@ -107,9 +107,9 @@ function isTransient({ status }: ApiError): boolean {
   return status === null || status >= 500 || TRANSIENT_STATUSES.includes(status);
 }
 
-function apiFailure({ status, message }: ApiError): CodedError {
+function apiFailure({ status, message }: ApiError): Failure {
   const hint = status === 403 ? "grant the service account get, create and patch on this Secret" : undefined;
-  return new CodedError("kubernetes_api_failed", message, { hint });
+  return new Failure("kubernetes_api_failed", message, { hint });
 }
 
 function valuesOf({ data }: ApiObject): StringMap {

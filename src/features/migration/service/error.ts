@@ -1,13 +1,12 @@
-/** A migration command that stopped without leaving anything half done. */
-export class MigrationRefused extends Error {
-  override readonly name = "MigrationRefused";
+import { Failure } from "../../../core/failure.js";
 
-  /** @param code identifies the cause, for programs and tests. */
+/** A migration command that stopped without leaving anything half done. */
+export class MigrationRefused extends Failure {
   constructor(
-    readonly reason: string,
+    reason: string,
     readonly next: string,
-    readonly code = "refused",
+    code = "refused",
   ) {
-    super(`${reason}. Hint: ${next}`);
+    super(code, reason, { hint: next, layout: "open" });
   }
 }

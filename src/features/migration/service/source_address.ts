@@ -3,11 +3,13 @@
  * every table, so the password is encrypted with a key derived from the password of the target's superuser, which each
  * command has.
  */
+
 import { createCipheriv, createDecipheriv, randomBytes, scryptSync } from "node:crypto";
 import { type Client, escapeLiteral } from "pg";
+import { Failure, isFailure } from "../../../core/failure.js";
 import {
-  ConninfoError,
   conninfoUri,
+  INVALID_CONNINFO,
   parseConninfo,
   splitServers,
   without,
@@ -34,9 +36,11 @@ export function sourceAddress(text: string, env: NodeJS.ProcessEnv): string {
     restrict(parameters, { sslpassword: [] });
     if (splitServers(parameters).every(({ host, hostaddr }) => (host ?? hostaddr) !== undefined))
       return conninfoUri(parameters);
-    throw new ConninfoError("the host is missing", "write it as postgresql://postgres@10.0.0.1:5432/");
+    throw new Failure(INVALID_CONNINFO, "the host is missing", {
+      hint: "write it as postgresql://postgres@10.0.0.1:5432/",
+    });
   } catch (error) {
-    if (!(error instanceof ConninfoError)) throw error;
+    if (!isFailure(error, INVALID_CONNINFO)) throw error;
     const hint = error.hint ?? "correct the connection string";
     throw new MigrationRefused(`invalid address of the source: ${error.reason}`, hint, "invalid_address");
   }

@@ -37,7 +37,7 @@ import {
   unsubscribe,
 } from "./replication/subscription.js";
 import { announceTruncates, dropBlockingForeignKeys, installTruncateFunctions } from "./replication/truncate.js";
-import { WorkerFailed, workerFailure } from "./replication/worker_failure.js";
+import { workerFailed, workerFailure } from "./replication/worker_failure.js";
 import { applySchemaChanges } from "./schema/apply_changes.js";
 import { findPrograms } from "./schema/client_programs.js";
 import { createDatabase, type SchemaCopy, schemaCopyOf } from "./schema/copy.js";
@@ -277,7 +277,7 @@ async function resume(work: Work, database: MigratedDatabase): Promise<void> {
         await synchronizeIfChanged(work, pair);
         const failure = await replicationFailure(pair);
         if (failure === null) return;
-        if (repaired || !(await repair(work, pair, failure))) throw new WorkerFailed(database, failure);
+        if (repaired || !(await repair(work, pair, failure))) throw workerFailed(database, failure);
       }
     }),
   );

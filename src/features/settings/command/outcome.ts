@@ -6,7 +6,7 @@ import type { SettingsChangeJson } from "../../../json_output/settings.js";
 import { retainedSettings, unusedSettings } from "../decide/running_values.js";
 import { pendingRestarts, untilApplied } from "./propagation.js";
 import { type Session, SettingsRefused } from "./session.js";
-import { OutcomeUnknown, type Refused } from "./submit.js";
+import type { Refused } from "./submit.js";
 
 /** A command updates this after each step, so that it is accurate wherever the command ends. */
 export function emptyOutcome(dryRun: boolean): SettingsChangeJson {
@@ -48,7 +48,7 @@ export async function runToOutcome(
     }
     if (!(error instanceof CommandFailed)) throw error;
     // Any error but this one proves that the pending request had no effect.
-    if (!(error instanceof OutcomeUnknown)) outcome.changed ??= false;
+    if (error.code !== "outcome_unknown") outcome.changed ??= false;
     if (error instanceof SettingsRefused) outcome.refusal = error.refusal;
     else if (error.exitCode === EXIT.failed) outcome.reason = error.message;
     else throw error;

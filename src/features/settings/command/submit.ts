@@ -16,15 +16,11 @@ export type Refused = Extract<ChangeSettingsResult, { kind: "refused" }>;
 /** More errors from one leader are not caused by a failover, but for example by missing rights. */
 const FAILURES_PER_TERM_MAX = 3;
 
-export class OutcomeUnknown extends CommandFailed {
-  constructor(detail: string) {
-    super(
-      EXIT.failed,
-      "outcome_unknown",
-      `could not determine whether the request took effect: ${detail}. Hint: check with quorate config history, or ` +
-        "run the command again.",
-    );
-  }
+function outcomeUnknown(detail: string): CommandFailed {
+  const reason = `could not determine whether the request took effect: ${detail}`;
+  return new CommandFailed(EXIT.failed, "outcome_unknown", reason, {
+    hint: "check with quorate config history, or run the command again",
+  });
 }
 
 /** Repeating a request is safe: the leader stores a change only on top of its base version. */
@@ -33,7 +29,7 @@ export async function submit(session: Session, request: ChangeSettingsRequest): 
   const result = await pollLeader(session, deadlineAfter(session.deadlineMs), (leader) => submission.attempt(leader));
   if (result !== undefined) return result;
   const { openTerm, failure, inconclusive } = submission;
-  if (openTerm !== null) throw new OutcomeUnknown(failure ?? "there is no leader");
+  if (openTerm !== null) throw outcomeUnknown(failure ?? "there is no leader");
   if (inconclusive === null) throw noLeader(failure);
   const reasons = inconclusive.validations.flatMap(({ node, refusals }) =>
     refusals.map(({ message }) => `${node}: ${message}`),
@@ -108,7 +104,7 @@ class Submission {
     if (failures < FAILURES_PER_TERM_MAX) return undefined;
     const stored = await this.findStored(leader);
     if (stored !== "absent") return stored;
-    if (this.openTerm !== null) throw new OutcomeUnknown(this.failure ?? "");
+    if (this.openTerm !== null) throw outcomeUnknown(this.failure ?? "");
     throw new CommandFailed(EXIT.failed, "request_failed", `the request failed, nothing was changed: ${this.failure}`);
   }
 

@@ -1,9 +1,9 @@
 /** Every node gets the leader's new catalogs and pg_control, but pg_upgrade checks only the leader. */
+import { Failure } from "../../../core/failure.js";
 import { lookUp } from "../../../core/lookup.js";
 import { isHarmful, ownRisks } from "../../../core/messages/takeover.js";
 import type { State } from "../../../core/state/state.js";
 import { describeRisks, takeoverOf } from "../../../core/view/takeover.js";
-import { CodedError } from "../../../platform/errors.js";
 import { isOlderVersion } from "../../../postgres/takeover/findings.js";
 import type { OutdatedExtension, UpgradeResponse } from "../schema.js";
 
@@ -14,7 +14,7 @@ export function requireAlike(checks: readonly From<"checked">[]): void {
     new Set(checks.map(value)).size > 1 ? checks.map((check) => `${value(check)} on ${check.node}`).join(", ") : null;
   const versions = list(({ version }) => version);
   if (versions !== null)
-    throw new CodedError("versions_differ", `found ${versions}`, { hint: "install one release everywhere" });
+    throw new Failure("versions_differ", `found ${versions}`, { hint: "install one release everywhere" });
   for (const name of Object.keys(checks[0]?.format ?? {})) {
     const values = list(({ format = {} }) => lookUp(format, name));
     if (values === null) continue;
@@ -22,7 +22,7 @@ export function requireAlike(checks: readonly From<"checked">[]): void {
       name === "data_checksums"
         ? "on one node at a time that lacks them, stop the sidecar and PostgreSQL, and run pg_checksums --enable"
         : "clone the nodes that differ from the leader again";
-    throw new CodedError("formats_differ", `the nodes differ in ${name}: ${values}`, { hint });
+    throw new Failure("formats_differ", `the nodes differ in ${name}: ${values}`, { hint });
   }
 }
 
@@ -42,7 +42,7 @@ export function requireEqualExtensions(trials: readonly From<"tried">[]): void {
       const isSame = (other: OutdatedExtension) =>
         other.database === database && other.name === name && isTooOld(other);
       if (trials.every((trial) => trial.outdated_extensions.some(isSame))) continue;
-      throw new CodedError(
+      throw new Failure(
         "extension_outdated",
         `database ${JSON.stringify(database)} has version ${version} of extension ${JSON.stringify(name)}, but the ` +
           `new PostgreSQL on ${node} provides only ${available}`,
@@ -69,13 +69,13 @@ export function uncheckedNodes(state: State, ids: readonly string[]): string[] {
 export function requireFit(state: State, dataMembers: readonly string[]): string[] {
   const unchecked = uncheckedNodes(state, dataMembers);
   if (unchecked.length > 0)
-    throw new CodedError("node_unchecked", `the takeover checks have not finished on ${unchecked.join(", ")}`, {
+    throw new Failure("node_unchecked", `the takeover checks have not finished on ${unchecked.join(", ")}`, {
       hint: "check quorate status, then retry",
     });
   for (const id of dataMembers) {
     const risks = ownRisks(takeoverOf(state, id)).filter(isHarmful);
     if (risks.length > 0)
-      throw new CodedError("node_unfit", `${id} is unfit to serve: ${describeRisks(state, id, risks)}`, {
+      throw new Failure("node_unfit", `${id} is unfit to serve: ${describeRisks(state, id, risks)}`, {
         hint: `repair ${id} as quorate status advises`,
       });
   }

@@ -1,5 +1,6 @@
+import { Failure } from "../../../core/failure.js";
 import { lookUp } from "../../../core/lookup.js";
-import { CodedError, hasCode } from "../../../platform/errors.js";
+import { hasCode } from "../../../platform/errors.js";
 import { discardOld } from "../../../postgres/data_replacement/swap.js";
 import { settle } from "../../../sidecar/event_loop/upgrade_agreement.js";
 import type { Job } from "../../../sidecar/node/jobs.js";
@@ -60,7 +61,7 @@ export class Completion {
       const record = isLost ? null : (await peers.stateOf(node))?.record;
       const hasAborted = record?.plan.id === plan.id && record.vote.outcome === "abort";
       if ((isLost || hasAborted) && job.tooLate === null)
-        void job.abort(new CodedError("upgrade_interrupted", `${node} has restarted or is unreachable`));
+        void job.abort(new Failure("upgrade_interrupted", `${node} has restarted or is unreachable`));
     }
   }
 

@@ -1,12 +1,14 @@
 /** The leader's part of a rehearsal or an upgrade: design/upgrade.md */
+
 import { createReadStream } from "node:fs";
-import { CodedError, errorMessage, hasCode } from "../../../platform/errors.js";
+import { errorCodeOf, Failure } from "../../../core/failure.js";
+import { errorMessage, hasCode } from "../../../platform/errors.js";
 import { MB } from "../../../platform/format.js";
 import { deadlineAfter, pollUntil } from "../../../platform/polling.js";
 import { noteProgress } from "../../../platform/progress.js";
 import { readControlData } from "../../../postgres/data_directory/control_data.js";
 import { announce, proposeCommit } from "../../../sidecar/event_loop/upgrade_agreement.js";
-import { codeOf, type Job } from "../../../sidecar/node/jobs.js";
+import type { Job } from "../../../sidecar/node/jobs.js";
 import type { LocalRequests } from "../../../sidecar/node/local_requests.js";
 import type { NodeContext } from "../../../sidecar/node/service.js";
 import { requireTestedPair, sidecarsTooOld, slotsWouldBeLost, upgradingNodes } from "../decide.js";
@@ -101,7 +103,7 @@ export class Coordinator {
     const { context, peers, file } = this.parts;
     const { term, members, nodes, dataNodes, checks } = await this.checkNodes();
     if (nodes.join() !== report.nodes.join())
-      throw new CodedError("rehearsal_outdated", "the nodes have changed since the rehearsal", {
+      throw new Failure("rehearsal_outdated", "the nodes have changed since the rehearsal", {
         hint: "repeat the command",
       });
     this.enter("prepare");
@@ -124,7 +126,7 @@ export class Coordinator {
       this.job.passPointOfNoReturn("the decision to upgrade is being recorded");
     } catch (error) {
       const reason: unknown = this.job.signal.aborted ? this.job.signal.reason : error;
-      const failure = { code: codeOf(reason, "upgrade_failed"), message: errorMessage(reason) };
+      const failure = { code: errorCodeOf(reason, "upgrade_failed"), message: errorMessage(reason) };
       // The other nodes must not wait for this node's disk.
       await Promise.all([file.update(plan.id, { failure }), announce(agreement, "abort")]);
       throw reason;
@@ -153,7 +155,7 @@ export class Coordinator {
         // A node that has joined since would not take part in the decision.
         const current = context.core.loop.state.volatile.leading?.ruleset.members.map((member) => member.id);
         if (current?.join() !== plan.members.join())
-          throw new CodedError("upgrade_interrupted", "the leader or the members have changed");
+          throw new Failure("upgrade_interrupted", "the leader or the members have changed");
         this.enter("stop_standbys");
         const lsn = await this.locally(() => replayCheckpoint(false));
         // A follower that is still running would start an election when the leader steps down.
@@ -167,7 +169,7 @@ export class Coordinator {
     await this.sendBundle(dataNodes);
     const votes = await this.onAll(nodes, { kind: "stage", id, checkpoint, wal }, "voted");
     if (!votes.every(({ vote }) => vote.staged))
-      throw new CodedError("upgrade_interrupted", "a node has abandoned the upgrade");
+      throw new Failure("upgrade_interrupted", "a node has abandoned the upgrade");
   }
 
   private async checkNodes() {

@@ -1,6 +1,6 @@
 /** Reads from the running server what an upgrade needs. The queries read only catalogs. */
 
-import { CodedError } from "../../../platform/errors.js";
+import { Failure } from "../../../core/failure.js";
 import { noteProgress } from "../../../platform/progress.js";
 import { libraryEntry } from "../../../postgres/commit_guard/location.js";
 import type { Instance } from "../../../postgres/server/instance.js";
@@ -107,7 +107,7 @@ export async function readServerFacts(instance: Instance): Promise<ServerFacts> 
 export async function readInventory(instance: Instance): Promise<Inventory> {
   const [prepared] = await instance.withSession((session) => session.query<{ gid: string }>(OLD_PREPARED));
   if (prepared !== undefined)
-    throw new CodedError(
+    throw new Failure(
       "prepared_transactions",
       `pg_upgrade cannot keep the prepared transaction ${JSON.stringify(prepared.gid)}`,
       { hint: "commit it or roll it back" },

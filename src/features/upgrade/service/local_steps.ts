@@ -1,9 +1,9 @@
+import { Failure } from "../../../core/failure.js";
 import { applyDelayMsOf } from "../../../core/view/apply_delay.js";
 import { type Lsn, parseLsn } from "../../../core/wal/lsn.js";
 import type { Position } from "../../../core/wal/position.js";
 import { checkDiskSpace } from "../../../platform/disk_space.js";
 import { syncFile } from "../../../platform/durable_files.js";
-import { CodedError } from "../../../platform/errors.js";
 import { readControlData } from "../../../postgres/data_directory/control_data.js";
 import { parseHistoryFile } from "../../../postgres/data_directory/history_file.js";
 import type { LocalPostgres } from "../../../postgres/local_postgres.js";
@@ -38,7 +38,7 @@ export interface DataNode {
 }
 
 export function runningInstance({ postgres }: DataNode): Instance {
-  if (postgres.instance === null) throw new CodedError("not_running", "PostgreSQL is not running");
+  if (postgres.instance === null) throw new Failure("not_running", "PostgreSQL is not running");
   return postgres.instance;
 }
 
@@ -49,7 +49,7 @@ export function dataNodeSteps({ node, core }: NodeContext, local: DataNode): Loc
     async check(to, signal) {
       // The old package is removed afterwards, also from a delayed observer.
       const [registered] = await findRegistrationProblems(dataDir);
-      if (registered !== undefined) throw new CodedError(registered.code, registered.text, { hint: registered.next });
+      if (registered !== undefined) throw new Failure(registered.code, registered.text, { hint: registered.next });
       const binaries = await findTargetBinaries(node, start, to);
       const role = applyDelayMsOf(core.loop.state) > 0 ? "delayed" : "data";
       if (role === "data") await checkUpgradeHost(node, start, binaries, signal);

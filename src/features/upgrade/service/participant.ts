@@ -1,9 +1,10 @@
 /** Performs the steps that the coordinator requests of this node. */
+
 import { appendFile, mkdir, stat, writeFile } from "node:fs/promises";
+import { Failure } from "../../../core/failure.js";
 import { NO_UPGRADE_VOTE } from "../../../core/operations/upgrade_decision.js";
 import { formatLsn, type Lsn } from "../../../core/wal/lsn.js";
 import { checkDiskSpace, KEEP_FREE_BYTES } from "../../../platform/disk_space.js";
-import { CodedError } from "../../../platform/errors.js";
 import { Mutex } from "../../../platform/mutex.js";
 import { deadlineAfter, pollUntil } from "../../../platform/polling.js";
 import { noteProgress, ProgressDeadline } from "../../../platform/progress.js";
@@ -104,9 +105,9 @@ export class Participant {
   /** A later term could have acknowledged commits after the shutdown checkpoint, or have used the next timeline. */
   private requireUndisturbed(id: string): UpgradePlan {
     const { plan, vote } = this.file.require(id);
-    if (vote.outcome !== null) throw new CodedError("upgrade_interrupted", "the node has abandoned the upgrade");
+    if (vote.outcome !== null) throw new Failure("upgrade_interrupted", "the node has abandoned the upgrade");
     if (this.context.core.loop.state.durable.promise.term !== BigInt(plan.term))
-      throw new CodedError("upgrade_interrupted", "a leader election has begun");
+      throw new Failure("upgrade_interrupted", "a leader election has begun");
     return plan;
   }
 
@@ -128,7 +129,7 @@ export class Participant {
       return lsn > target;
     };
     if (!(await pollUntil(deadline, REPLAY_POLL_MS, hasReplayed, signal)))
-      throw new CodedError("replay_stalled", `replay has stopped before ${formatLsn(target)}`, {
+      throw new Failure("replay_stalled", `replay has stopped before ${formatLsn(target)}`, {
         hint: "check quorate status, and end long queries on this node",
       });
   }

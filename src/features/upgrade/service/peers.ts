@@ -1,7 +1,7 @@
 /** Sends the requests of an upgrade to the sidecars, including this one. */
+import { Failure } from "../../../core/failure.js";
 import { NO_UPGRADE_VOTE } from "../../../core/operations/upgrade_decision.js";
 import type { JsonRpc } from "../../../grpc/admin_request_client.js";
-import { CodedError } from "../../../platform/errors.js";
 import { abortAfter } from "../../../platform/polling.js";
 import type { AgreementPorts } from "../../../sidecar/event_loop/upgrade_agreement.js";
 import { callPeer } from "../../../sidecar/node/peer_request.js";
@@ -41,7 +41,7 @@ export class UpgradePeers {
     signal.throwIfAborted();
     const isSelf = node === this.context.node.id;
     const response = await (isSelf ? this.handleLocally(request) : this.call(node, UPGRADE_RPC, request, signal));
-    if (response.kind === "refused") throw new CodedError(response.code, `${node}: ${response.message}`);
+    if (response.kind === "refused") throw new Failure(response.code, `${node}: ${response.message}`);
     if (response.kind !== expected) throw new Error(`unexpected response from ${node}`);
     return response as Extract<UpgradeResponse, { kind: Kind }>;
   }

@@ -1,5 +1,5 @@
 /** Stops the primary with the first half of a restart: design/requests.md#lowering-parameters */
-import { CodedError } from "../../../platform/errors.js";
+import { Failure } from "../../../core/failure.js";
 import { deadlineAfter, pollUntil } from "../../../platform/polling.js";
 import { isRunning } from "../../../platform/process/proc_table.js";
 import { noteProgress, ProgressDeadline } from "../../../platform/progress.js";
@@ -38,9 +38,9 @@ export async function whilePrimaryIsDown<T>(
     const request = { inPlace: true, force: false, pendingOnly: false, deadlineMs: REQUEST_DEADLINE_MS, cause };
     const result = await Promise.race([shutDown, requests.restart(loop, request)]);
     if (result?.kind === "refused")
-      throw new CodedError(result.refusal.code, `could not stop the primary: ${result.refusal.reason}`);
+      throw new Failure(result.refusal.code, `could not stop the primary: ${result.refusal.reason}`);
     if (result !== undefined)
-      throw new CodedError("upgrade_interrupted", "reason" in result ? result.reason : "the primary has restarted");
+      throw new Failure("upgrade_interrupted", "reason" in result ? result.reason : "the primary has restarted");
     await awaitArchiver(local.start, signal, () => isRunning(postmaster));
     // It waits for its standbys, and also for clients such as pg_receivewal. Each node verifies its own position.
     await pollUntil(deadlineAfter(EXIT_MS), POLL_MS, () => !isRunning(postmaster), signal);
@@ -66,5 +66,5 @@ export async function awaitArchiver(start: SafeStartOptions, signal: AbortSignal
   };
   await pollUntil(deadline, POLL_MS, isOver, signal);
   if (left > 0)
-    throw new CodedError("archive_failing", `could not archive ${left} WAL files`, { hint: "check quorate status" });
+    throw new Failure("archive_failing", `could not archive ${left} WAL files`, { hint: "check quorate status" });
 }

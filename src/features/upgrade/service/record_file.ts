@@ -1,7 +1,7 @@
 import { join } from "node:path";
+import { Failure } from "../../../core/failure.js";
 import { nextUpgradeVote, type UpgradeEvent, type UpgradeVote } from "../../../core/operations/upgrade_decision.js";
 import type { State } from "../../../core/state/state.js";
-import { CodedError } from "../../../platform/errors.js";
 import { writeJsonFile } from "../../../platform/json_file.js";
 import { Mutex } from "../../../platform/mutex.js";
 import type { NodeEnvironment } from "../../../sidecar/node/environment.js";
@@ -40,11 +40,11 @@ export class UpgradeRecordFile {
 
   requireIdle(): void {
     if (this.isInProgress)
-      throw new CodedError("upgrade_under_way", "another upgrade is in progress", { hint: "check quorate status" });
+      throw new Failure("upgrade_under_way", "another upgrade is in progress", { hint: "check quorate status" });
   }
 
   require(id: string): UpgradeRecord {
-    if (this.current?.plan.id !== id) throw new CodedError("upgrade_unknown", `there is no record of upgrade ${id}`);
+    if (this.current?.plan.id !== id) throw new Failure("upgrade_unknown", `there is no record of upgrade ${id}`);
     return this.current;
   }
 
@@ -77,7 +77,7 @@ export class UpgradeRecordFile {
   private write(next: () => UpgradeRecord): Promise<UpgradeRecord> {
     const { stateDir, user, reserve } = this.environment;
     return this.writes.run(async () => {
-      if (this.isClosed) throw new CodedError("stopping", "the sidecar is shutting down");
+      if (this.isClosed) throw new Failure("stopping", "the sidecar is shutting down");
       const record = next();
       if (record !== this.current)
         await reserve.retryOnDiskFull(() =>

@@ -3,17 +3,17 @@
 import { randomBytes } from "node:crypto";
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { Failure } from "../../../core/failure.js";
 import type { Term } from "../../../core/wal/position.js";
 import { errorMessage } from "../../../platform/errors.js";
 import { exists } from "../../../platform/exists.js";
-import {
-  type ArchivedTimelines,
-  type FetchCommand,
-  type ReadOnlyRepository,
-  type RepositoryContents,
-  RepositoryError,
-  type RestoreRequest,
-  type ToolHost,
+import type {
+  ArchivedTimelines,
+  FetchCommand,
+  ReadOnlyRepository,
+  RepositoryContents,
+  RestoreRequest,
+  ToolHost,
 } from "../repository.js";
 import { shellFetchCommand } from "../restore_command.js";
 import type { CommandName, Commands, RepositoryConfig } from "../settings.js";
@@ -148,8 +148,7 @@ export class CommandReader implements ReadOnlyRepository {
   protected async manifestOf(label: string, signal: AbortSignal): Promise<Manifest> {
     const manifests = await this.manifests(await this.archivedNames(signal), signal);
     const manifest = manifests.find(({ backup }) => backup.label === label);
-    if (manifest === undefined)
-      throw new RepositoryError("backup_not_found", `backup ${label} is not in the repository.`);
+    if (manifest === undefined) throw new Failure("backup_not_found", `backup ${label} is not in the repository.`);
     return manifest;
   }
 
@@ -196,12 +195,12 @@ function prefixes(names: readonly string[], pattern: RegExp): string[] {
 }
 
 /** The message never quotes the command, which may contain a secret. */
-export function failure(name: CommandName, detail: string): RepositoryError {
-  return new RepositoryError("backup_tool_failed", `commands.${name} failed: ${detail.replace(/\s+/g, " ").trim()}`);
+export function failure(name: CommandName, detail: string): Failure {
+  return new Failure("backup_tool_failed", `commands.${name} failed: ${detail.replace(/\s+/g, " ").trim()}`);
 }
 
-function tablespacesError(label: string): RepositoryError {
-  return new RepositoryError(
+function tablespacesError(label: string): Failure {
+  return new Failure(
     "restore_has_tablespaces",
     `could not restore backup ${label}: it has tablespaces, which commands.restore would write to their original ` +
       "locations",

@@ -1,11 +1,12 @@
 /** Calls pgBackRest and translates its errors: https://pgbackrest.org/command.html */
 
 import { join } from "node:path";
+import { Failure, hasPublicCode } from "../../../core/failure.js";
 import { inKubernetes } from "../../../platform/deployment.js";
 import { errorMessage } from "../../../platform/errors.js";
 import type { OsUser } from "../../../platform/process/os_user.js";
 import { traitsOf } from "../../versions.js";
-import { RepositoryError, type RepositoryErrorCode, type ToolHost, type Transfer } from "../repository.js";
+import type { RepositoryErrorCode, ToolHost, Transfer } from "../repository.js";
 import { describeRepository, type RepositoryConfig } from "../settings.js";
 import { silenceLimit } from "../silence.js";
 import { makePrivateDirectory, writeIfChanged } from "../tool_files.js";
@@ -157,7 +158,7 @@ export class BackrestCli {
     try {
       return parseInfo(output.toString(), this.host.major);
     } catch (error) {
-      if (error instanceof RepositoryError) throw error;
+      if (hasPublicCode(error)) throw error;
       throw this.failure("backup_tool_failed", "info", errorMessage(error));
     }
   }
@@ -189,7 +190,7 @@ export class BackrestCli {
     throw this.failure(ERROR_CODES.get(status) ?? "backup_tool_failed", command, detail);
   }
 
-  private failure(code: RepositoryErrorCode, command: string, detail: string, hint?: string): RepositoryError {
+  private failure(code: RepositoryErrorCode, command: string, detail: string, hint?: string): Failure {
     const isLost = METADATA_LOST.test(detail);
     // In that case, the hints of pgBackRest are misleading.
     const text = (isLost ? detail.replace(/HINT: .*/s, "") : detail)
@@ -198,8 +199,8 @@ export class BackrestCli {
       .slice(0, DETAIL_CHARS_MAX);
     const reason = `pgbackrest ${command} failed for ${describeRepository(this.config)}: ${text}`;
     return isLost
-      ? new RepositoryError("backup_repository_missing", reason, { hint: metadataHint(this.config.stanza) })
-      : new RepositoryError(code, reason, { hint });
+      ? new Failure("backup_repository_missing", reason, { hint: metadataHint(this.config.stanza) })
+      : new Failure(code, reason, { hint });
   }
 }
 
@@ -208,21 +209,18 @@ async function readBackrestVersion(user: OsUser, signal: AbortSignal) {
   const { status, stdout, stderr } = await runTool({ program: PROGRAM, args: ["version"], user, signal });
   const [version, first, second, patch = 0] = /(\d+)\.(\d+)(?:\.(\d+))?\S*/.exec(stdout.toString()) ?? [];
   if (status !== 0 || version === undefined)
-    throw new RepositoryError(
-      "backup_tool_failed",
-      `pgbackrest version failed with status ${status}: ${stderr.trim()}`,
-    );
+    throw new Failure("backup_tool_failed", `pgbackrest version failed with status ${status}: ${stderr.trim()}`);
   const release = Number(first) === 2 ? Number(second) : Number(first) > 2 ? Number.POSITIVE_INFINITY : 0;
   return { version, release, patch: Number(patch) };
 }
 
-/** Returns N for release 2.N. @throws RepositoryError if pgBackRest is missing, or too old for this major version of PostgreSQL. */
+/** Returns N for release 2.N. @throws Failure if pgBackRest is missing, or too old for this major version of PostgreSQL. */
 export async function checkBackrest(major: number, user: OsUser, signal: AbortSignal): Promise<number> {
   const { version, release, patch } = await readBackrestVersion(user, signal);
   const { backrestRelease, backrestPatch } = traitsOf(major);
   if (release > backrestRelease || (release === backrestRelease && patch >= backrestPatch)) return release;
   const needed = backrestPatch === 0 ? backrestRelease : `${backrestRelease}.${backrestPatch}`;
-  throw new RepositoryError("backup_tool_too_old", `pgBackRest ${version} does not support PostgreSQL ${major}`, {
+  throw new Failure("backup_tool_too_old", `pgBackRest ${version} does not support PostgreSQL ${major}`, {
     hint: `install pgBackRest 2.${needed} or later`,
   });
 }

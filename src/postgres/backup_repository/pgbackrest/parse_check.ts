@@ -1,9 +1,10 @@
 /** Lets pgBackRest parse the user's configuration. `help COMMAND` loads its options, and contacts no repository. */
+
 import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { Failure } from "../../../core/failure.js";
 import { chownToUser, type OsUser } from "../../../platform/process/os_user.js";
-import { RepositoryError } from "../repository.js";
 import type { RepositoryConfig } from "../settings.js";
 import { runTool } from "../tool_process.js";
 import { BackrestCli, PROGRAM } from "./cli.js";
@@ -15,7 +16,7 @@ interface Host {
   readonly access: "read" | "write";
 }
 
-/** @throws RepositoryError that quotes no line, which may contain a secret. */
+/** @throws Failure that quotes no line, which may contain a secret. */
 export async function checkParsing(config: RepositoryConfig, host: Host, signal: AbortSignal): Promise<void> {
   const { repository } = config;
   if (repository.kind !== "config_file") return;
@@ -35,7 +36,7 @@ export async function checkParsing(config: RepositoryConfig, host: Host, signal:
     const error = /ERROR: \[\d+\]: (.*)/.exec(`${stderr}\n${stdout}`)?.[1] ?? `exit status ${status}`;
     // The line numbers of the copy are not those of the file.
     const [, cause = error, line = "", content = ""] = /^(.*?)( at line \d+): (.*)/.exec(error) ?? [];
-    throw new RepositoryError(
+    throw new Failure(
       "backup_setup_unsupported",
       `pgBackRest could not read ${repository.path} or its conf.d: ${cause}${scratch === null ? line : ""}`,
       { hint: hintFor(content) },

@@ -3,17 +3,17 @@
 import { randomBytes } from "node:crypto";
 import { rm } from "node:fs/promises";
 import { basename, join } from "node:path";
+import { Failure } from "../../../core/failure.js";
 import type { Term } from "../../../core/wal/position.js";
 import { exists } from "../../../platform/exists.js";
-import {
-  type ArchivedTimelines,
-  type FetchCommand,
-  type ReadOnlyRepository,
-  type RepositoryContents,
-  RepositoryError,
-  type RestoreRequest,
-  type Tablespace,
-  type ToolHost,
+import type {
+  ArchivedTimelines,
+  FetchCommand,
+  ReadOnlyRepository,
+  RepositoryContents,
+  RestoreRequest,
+  Tablespace,
+  ToolHost,
 } from "../repository.js";
 import { commandText } from "../restore_command.js";
 import { describeRepository, type RepositoryConfig } from "../settings.js";
@@ -54,11 +54,11 @@ export class BackrestReader implements ReadOnlyRepository {
     const { repository, stanza } = this.config;
     // pgBackRest would create the directory on the local disk.
     if (repository.kind === "path" && !("repo1-host" in this.config.options) && !(await exists(repository.path)))
-      throw new RepositoryError("backup_path_unusable", `${repository.path} does not exist`, {
+      throw new Failure("backup_path_unusable", `${repository.path} does not exist`, {
         hint: "mount or create it",
       });
     if ((await this.backupDirectories(signal)).length === 0) return null;
-    throw new RepositoryError(
+    throw new Failure(
       "backup_repository_missing",
       `${describeRepository(this.config)} has backups, but no backup.info`,
       { hint: metadataHint(stanza) },
@@ -109,7 +109,7 @@ export class BackrestReader implements ReadOnlyRepository {
     const isListed = (await this.list(signal))?.backups.some((backup) => backup.label === label) === true;
     const info = isListed ? await this.cli.info(signal, [`--set=${label}`]) : null;
     if (info === null)
-      throw new RepositoryError("backup_not_found", `backup ${label} is not in ${describeRepository(this.config)}.`);
+      throw new Failure("backup_not_found", `backup ${label} is not in ${describeRepository(this.config)}.`);
     const tablespaces: Tablespace[] = [];
     for (const each of info.tablespaces)
       tablespaces.push({ oid: each.oid, path: await request.tablespaceDirectory(each) });

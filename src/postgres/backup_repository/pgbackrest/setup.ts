@@ -1,9 +1,10 @@
 /** Finds the parts of an existing pgBackRest configuration that Quorate cannot work with. */
+
 import { readdir } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { Failure } from "../../../core/failure.js";
 import { exists } from "../../../platform/exists.js";
 import { otherSections, readUserText } from "../../../platform/user_text.js";
-import { RepositoryError } from "../repository.js";
 import type { Location, RepositoryConfig } from "../settings.js";
 
 /** Before release 2.55, `backup` and `expire` run only on the repository host. */
@@ -16,8 +17,8 @@ export function configDirectory({ repository }: RepositoryConfig): string | null
   return repository.path === "/etc/pgbackrest.conf" ? "/etc/pgbackrest" : dirname(repository.path);
 }
 
-export function severalRepositories(others: readonly string[]): RepositoryError {
-  return new RepositoryError(
+export function severalRepositories(others: readonly string[]): Failure {
+  return new Failure(
     "backup_setup_unsupported",
     `the pgBackRest configuration has further repositories: Quorate neither backs up to ${others.join(" and ")} ` +
       "nor restores from there",
@@ -29,7 +30,7 @@ export function severalRepositories(others: readonly string[]): RepositoryError 
   );
 }
 
-/** @param release N in pgBackRest 2.N. @throws RepositoryError that names the unsupported option. */
+/** @param release N in pgBackRest 2.N. @throws Failure that names the unsupported option. */
 export async function checkSetup(config: RepositoryConfig, release: number): Promise<void> {
   const names = await optionNames(config);
   const [, ...others] = [...new Set(names.flatMap((name) => /^repo\d+(?=-)/.exec(name) ?? []))].sort();
@@ -37,7 +38,7 @@ export async function checkSetup(config: RepositoryConfig, release: number): Pro
   const refuse = (pattern: RegExp, hint: string) => {
     const name = names.find((each) => pattern.test(each));
     if (name === undefined) return;
-    throw new RepositoryError("backup_setup_unsupported", `pgBackRest option ${name} is not supported`, { hint });
+    throw new Failure("backup_setup_unsupported", `pgBackRest option ${name} is not supported`, { hint });
   };
   refuse(/^(pg|db)1?-host$/, "remove it, because the leader backs up its local server");
   if (release < REMOTE_BACKUP_RELEASE) refuse(/^(repo\d*|backup)-host$/, REPOSITORY_HOST_HINT);
@@ -82,7 +83,7 @@ export async function readUserFiles(
   if (only === undefined) return text;
   // pgBackRest would use its default directory on the local disk.
   if (!optionNamesIn(text, config.stanza).some((name) => name.startsWith(`repo${only}-`)))
-    throw new RepositoryError("backup_setup_unsupported", `${path} does not define repo${only}`, {
+    throw new Failure("backup_setup_unsupported", `${path} does not define repo${only}`, {
       hint: "add it, or give backup.second a location of its own",
     });
   return text.replace(only === 1 ? /^[ \t]*repo2-.*/gm : /^[ \t]*repo1?-.*/gm, "");

@@ -2,18 +2,12 @@
 
 import { EventEmitter, on } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
+import { Failure } from "../../../core/failure.js";
 import type { Term } from "../../../core/wal/position.js";
 import { hasCode } from "../../../platform/errors.js";
 import { ARCHIVE_POLL_MS, awaitSegments, runWatched } from "../archive_wait.js";
 import { backupsOfAllVersions } from "../major_version.js";
-import {
-  type BackupRequest,
-  type BaseBackup,
-  type LocalServer,
-  type Repository,
-  RepositoryError,
-  type ToolHost,
-} from "../repository.js";
+import type { BackupRequest, BaseBackup, LocalServer, Repository, ToolHost } from "../repository.js";
 import { commandText } from "../restore_command.js";
 import { type BackupConfig, describeRepository } from "../settings.js";
 import { type Connection, PROGRAM } from "./cli.js";
@@ -78,7 +72,7 @@ export class BackrestRepository extends BackrestReader implements Repository {
     await this.runBackup(args, env, request);
     const created = (await this.list(signal))?.backups.findLast(({ label }) => !before.has(label));
     if (created === undefined)
-      throw new RepositoryError(
+      throw new Failure(
         "backup_not_found",
         `pgbackrest backup succeeded, but ${describeRepository(this.config)} lists no new backup.`,
       );
@@ -136,7 +130,7 @@ export class BackrestRepository extends BackrestReader implements Repository {
   async expire(signal: AbortSignal): Promise<void> {
     const info = await this.cli.info(signal);
     if (info === null)
-      throw new RepositoryError("backup_repository_missing", `could not find ${describeRepository(this.config)}.`);
+      throw new Failure("backup_repository_missing", `could not find ${describeRepository(this.config)}.`);
     const { full } = this.config.retention;
     const fulls = backupsOfAllVersions(info.contents).filter(({ type }) => type === "full");
     const oldestKept = full === null ? undefined : fulls.filter(({ isDamaged }) => isDamaged !== true).at(-full);
@@ -156,7 +150,7 @@ export class BackrestRepository extends BackrestReader implements Repository {
     const left = expired.length === 0 ? null : await this.cli.info(signal);
     const kept = expired.find(({ label }) => left?.labels.includes(label));
     if (kept !== undefined)
-      throw new RepositoryError(
+      throw new Failure(
         "backup_tool_failed",
         `pgbackrest expire succeeded, but ${describeRepository(this.config)} still lists ${kept.label}.`,
       );

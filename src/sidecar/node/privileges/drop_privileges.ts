@@ -7,6 +7,7 @@
 import { constants, existsSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import { bootstrapRecordDir, type ClusterConfig, type NodeConfig } from "../../../config/cluster_config.js";
+import { Failure } from "../../../core/failure.js";
 import { findUnsafeComponent, isProtectedFrom } from "../../../platform/path_safety.js";
 import { findInaccessibleDirectory, type OsUser } from "../../../platform/process/os_user.js";
 import { asUser, switchUserPermanently } from "../../../platform/process/switch_user.js";
@@ -17,7 +18,6 @@ import type { TlsPaths } from "../../../platform/tls/material.js";
 import { PrivilegedTlsFiles } from "../../../platform/tls/privileged_files.js";
 import type { BinarySelection } from "../../../postgres/binaries/selection.js";
 import { httpHost, reclaimHttpPort } from "../http_port.js";
-import { StartRefused } from "../state.js";
 import { prepareNodeDirectories, prepareUserDirectory } from "./directories.js";
 import { canOpenAs, findNodeBinaries, findUnreadableFiles, resolveNodeUser } from "./node_user.js";
 import { FIRST_UNPRIVILEGED_PORT, type OpenPorts, openPorts } from "./privileged_ports.js";
@@ -51,14 +51,16 @@ export async function dropPrivileges(
   const user = await resolveNodeUser(node);
   prepareNodeDirectories({ dataDir: data_dir, cluster: config.cluster, node: node.id, user });
   if (!existsSync(data_dir))
-    throw new StartRefused(
+    throw new Failure(
+      "start_refused",
       `could not create directory ${data_dir}: user ${user.name} has no permission, and root does not create ` +
         `directories where that user could move them. Hint: run install -d -o ${shellQuote(user.name)} ` +
         `${shellQuote(data_dir)}`,
     );
   const inaccessible = await findInaccessibleDirectory(user, data_dir);
   if (inaccessible !== null)
-    throw new StartRefused(
+    throw new Failure(
+      "start_refused",
       `could not access data_dir: user ${user.name} has no search permission on ${inaccessible}. Hint: grant execute ` +
         "(x) permission on that directory, or choose another data_dir.",
     );
@@ -87,7 +89,7 @@ async function createPrivilegedTlsReader(paths: TlsPaths, user: OsUser): Promise
   const inaccessible = await findUnreadableFiles(paths, user);
   if (inaccessible.length === 0) return null;
   for (const { name, problem } of inaccessible)
-    if (problem !== null) throw new StartRefused(`tls.${name}: ${problem.text}; ${problem.next}`);
+    if (problem !== null) throw new Failure("start_refused", `tls.${name}: ${problem.text}; ${problem.next}`);
   return new PrivilegedTlsFiles(
     paths,
     new Set(Object.values(paths).filter((path) => findUnsafeComponent(path) === null)),
@@ -102,7 +104,8 @@ async function openRecord(path: string, user: OsUser): Promise<FileHandle | null
   if (canOpenAs(path, O_RDWR | O_APPEND | O_CREAT, user)) return null;
   const groups = asUser(user, () => process.getgroups?.() ?? []);
   if (!isProtectedFrom(path, { uid: user.uid, groups }))
-    throw new StartRefused(
+    throw new Failure(
+      "start_refused",
       `--record: could not open ${path} for writing as user ${user.name}, which the sidecar runs as. Hint: ` +
         "remove the file or specify another one.",
     );

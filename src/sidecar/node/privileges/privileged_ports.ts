@@ -1,7 +1,7 @@
 import { createServer, type Server } from "node:net";
 import type { NodeConfig } from "../../../config/cluster_config.js";
+import { Failure } from "../../../core/failure.js";
 import { listenError, listenFirst, listenOn } from "../../../grpc/listening.js";
-import { StartRefused } from "../state.js";
 
 /** Listening servers by port. The component that serves a port takes over its socket. */
 export type OpenPorts = ReadonlyMap<number, Server>;
@@ -14,7 +14,7 @@ export async function openPorts({ id, host, port, http }: NodeConfig, httpHost: 
   const opened = new Map<number, Server>();
   if (port < FIRST_UNPRIVILEGED_PORT) {
     const server = await open(host, port).catch((error: unknown) => {
-      throw new StartRefused(listenError(error, host, port, id).message);
+      throw new Failure("start_refused", listenError(error, host, port, id).message);
     });
     opened.set(port, server);
   }

@@ -38,7 +38,7 @@ function open(env: Readonly<Record<string, string>>, config = CONFIG) {
 
 test("outside a pod, a sidecar starts only without the section kubernetes", async () => {
   const env = { KUBERNETES_SERVICE_HOST: "" };
-  await expect(open(env)).rejects.toMatchObject({ name: "StartRefused", code: "not_in_pod" });
+  await expect(open(env)).rejects.toMatchObject({ code: "not_in_pod" });
   expect(await open(env, { ...CONFIG, kubernetes: undefined })).toBeNull();
 });
 

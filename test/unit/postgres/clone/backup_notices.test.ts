@@ -1,6 +1,5 @@
 import { expect, it } from "vitest";
 import { BackupNotices } from "../../../../src/postgres/clone/backup_notices.js";
-import { CloneRefused } from "../../../../src/postgres/clone/clone_refused.js";
 
 it("lists each file with corrupt pages once, in any message language", () => {
   const notices = new BackupNotices();
@@ -16,5 +15,5 @@ it("rejects a backup that skips symlinked data, and accepts one that skips logs 
   for (const harmless of ["./log", "./postgresql.conf", "./pg_hba.conf", "./pg_log", "./.s.PGSQL.5432"])
     expect(() => skips(harmless)).not.toThrow();
   for (const data of ["./base", "./base/5", "./pg_xact", "./global/1260"])
-    expect(() => skips(data)).toThrow(CloneRefused);
+    expect(() => skips(data)).toThrow(expect.objectContaining({ code: "clone_refused" }));
 });

@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { beforeEach, describe, expect, it } from "vitest";
 import { createCloneLocations } from "../../../../src/postgres/clone/clone_locations.js";
-import { CloneRefused } from "../../../../src/postgres/clone/clone_refused.js";
 import { newTablespacesDir } from "../../../../src/postgres/data_replacement/clone_marker.js";
 import { tempDir } from "../../../support/temp_dir.js";
 
@@ -61,7 +60,7 @@ describe("location of a cloned tablespace", () => {
     await mkdir(join(disk, "taken", VERSION), { recursive: true });
     await mkdir(join(disk, "growing/quorate_clone.0123456789ab"), { recursive: true });
     const result = chosenLocation(join(disk, name));
-    await expect(result).rejects.toThrow(CloneRefused);
+    await expect(result).rejects.toThrow(expect.objectContaining({ code: "clone_refused" }));
     await expect(result).rejects.toThrow(reason);
   });
 

@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { parseBackupMessage } from "../../../../src/postgres/clone/backup_query.js";
-import { TarDamaged, TarReader, type TarSink } from "../../../../src/postgres/clone/tar.js";
+import { TarReader, type TarSink } from "../../../../src/postgres/clone/tar.js";
 
 interface Entry {
   readonly name: string;
@@ -105,7 +105,9 @@ describe("tar reader", () => {
   });
 
   it.each(["/etc/passwd", "../outside", "base/../../outside"])("rejects the path %s", (outside) => {
-    expect(() => new TarReader(new Recorder()).write(archive([file(outside)]))).toThrow(TarDamaged);
+    expect(() => new TarReader(new Recorder()).write(archive([file(outside)]))).toThrow(
+      expect.objectContaining({ code: "TAR_DAMAGED" }),
+    );
   });
 
   it("rejects a header with a flipped bit", async () => {
@@ -117,7 +119,7 @@ describe("tar reader", () => {
         try {
           new TarReader(recorder).write(bytes);
         } catch (error) {
-          expect(error).toBeInstanceOf(TarDamaged);
+          expect(error).toMatchObject({ code: "TAR_DAMAGED" });
           return;
         }
         // The end of the checksum field is padding.
@@ -132,7 +134,7 @@ describe("tar reader", () => {
     for (const length of [100, 512, 514, 520]) {
       const reader = new TarReader(new Recorder());
       reader.write(bytes.subarray(0, length));
-      expect(() => reader.end(), String(length)).toThrow(TarDamaged);
+      expect(() => reader.end(), String(length)).toThrow(expect.objectContaining({ code: "TAR_DAMAGED" }));
     }
   });
 });
@@ -155,6 +157,6 @@ describe("base backup messages", () => {
   });
 
   it.each([[""], ["x"], ["nbase.tar"], ["p123"]])("rejects the malformed message %j", (text) => {
-    expect(() => parseBackupMessage(Buffer.from(text))).toThrow(TarDamaged);
+    expect(() => parseBackupMessage(Buffer.from(text))).toThrow(expect.objectContaining({ code: "TAR_DAMAGED" }));
   });
 });

@@ -15,7 +15,6 @@ import {
   checkOldDirNotOnlyCopy,
   discardOld,
   finishSwap,
-  SwapRefused,
   swap,
   swapMarkerPath,
 } from "../../../../src/postgres/data_replacement/swap.js";
@@ -87,7 +86,7 @@ describe("swap", () => {
   it("rejects an incomplete clone", async () => {
     await setUp();
     await markIncomplete(markerOptions());
-    await expect(swap({ ...paths, user })).rejects.toThrow(SwapRefused);
+    await expect(swap({ ...paths, user })).rejects.toThrow(expect.objectContaining({ code: "SWAP_REFUSED" }));
     expect(await readLabel(paths.dataDir)).toBe("old");
   });
 
@@ -156,15 +155,15 @@ describe("recovery from a crash during a swap", () => {
     await setUp();
     await writeFile(swapMarkerPath(paths.dataDir), intent());
     await rm(paths.cloneDir, { recursive: true });
-    await expect(finishSwap(paths.dataDir, user)).rejects.toThrow(SwapRefused);
+    await expect(finishSwap(paths.dataDir, user)).rejects.toThrow(expect.objectContaining({ code: "SWAP_REFUSED" }));
     expect(await readLabel(paths.dataDir)).toBe("old");
   });
 
   it("rejects a truncated marker and changes nothing", async () => {
     await setUp();
     await writeFile(swapMarkerPath(paths.dataDir), intent().slice(0, 20));
-    await expect(finishSwap(paths.dataDir, user)).rejects.toThrow(SwapRefused);
-    await expect(swap({ ...paths, user })).rejects.toThrow(SwapRefused);
+    await expect(finishSwap(paths.dataDir, user)).rejects.toThrow(expect.objectContaining({ code: "SWAP_REFUSED" }));
+    await expect(swap({ ...paths, user })).rejects.toThrow(expect.objectContaining({ code: "SWAP_REFUSED" }));
     expect(await readLabel(paths.dataDir)).toBe("old");
     expect(await readLabel(paths.cloneDir)).toBe("clone");
   });
@@ -195,14 +194,18 @@ describe("discardOld", () => {
 
   it("keeps the old data if it may be the only copy", async () => {
     await createLabeledDir(paths.oldDir, "old");
-    await expect(discardOld(paths)).rejects.toThrow(SwapRefused);
+    await expect(discardOld(paths)).rejects.toThrow(expect.objectContaining({ code: "SWAP_REFUSED" }));
     expect(await readLabel(paths.oldDir)).toBe("old");
   });
 
   it("never deletes the data directory itself", async () => {
     await createLabeledDir(paths.dataDir, "old");
-    await expect(discardOld({ dataDir: paths.dataDir, oldDir: paths.dataDir })).rejects.toThrow(SwapRefused);
-    await expect(discardOld({ dataDir: paths.dataDir, oldDir: rootDir })).rejects.toThrow(SwapRefused);
+    await expect(discardOld({ dataDir: paths.dataDir, oldDir: paths.dataDir })).rejects.toThrow(
+      expect.objectContaining({ code: "SWAP_REFUSED" }),
+    );
+    await expect(discardOld({ dataDir: paths.dataDir, oldDir: rootDir })).rejects.toThrow(
+      expect.objectContaining({ code: "SWAP_REFUSED" }),
+    );
     expect(await readLabel(paths.dataDir)).toBe("old");
   });
 });

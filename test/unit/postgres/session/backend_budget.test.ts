@@ -3,7 +3,6 @@ import { isTimeout } from "../../../../src/postgres/monitoring/connect_probe.js"
 import {
   ABANDONED_MAX,
   BackendBudget,
-  LoginBlocked,
   type Priority,
   SESSIONS_MAX,
 } from "../../../../src/postgres/session/backend_budget.js";
@@ -29,7 +28,7 @@ function server() {
 test("an abandoned login blocks optional logins to its database only, until it ends", async () => {
   const { state, login } = server();
   await expect(login("locked", "optional")).rejects.toSatisfy(isTimeout);
-  await expect(login("locked", "optional")).rejects.toThrow(LoginBlocked);
+  await expect(login("locked", "optional")).rejects.toThrow(expect.objectContaining({ code: "LOGIN_BLOCKED" }));
   await login("other", "optional");
   expect(state.backends).toBe(1);
   state.unlock();

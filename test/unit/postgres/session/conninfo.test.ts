@@ -2,12 +2,13 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { isFailure } from "../../../../src/core/failure.js";
 import {
   type Conninfo,
-  ConninfoError,
   conninfo,
   conninfoUri,
   conninfoValue,
+  INVALID_CONNINFO,
   joinServers,
   parseConninfo,
   type Syntax,
@@ -30,7 +31,7 @@ function parseOrNull(text: string, syntax?: Syntax): Conninfo | null {
   try {
     return parseConninfo(text, syntax);
   } catch (error) {
-    if (error instanceof ConninfoError) return null;
+    if (isFailure(error, INVALID_CONNINFO)) return null;
     throw error;
   }
 }
@@ -111,7 +112,7 @@ test("a list of servers is split and joined again", () => {
   expect(parseConninfo(conninfoUri(joinServers(servers)))).toEqual(parameters);
   expect(splitServers({ host: "a,b", port: "1" }).map(({ port }) => port)).toEqual(["1", "1"]);
   for (const text of ["host=a,b port=1,2,3", "host=a,b hostaddr=::1"])
-    expect(() => splitServers(parseConninfo(text))).toThrow(ConninfoError);
+    expect(() => splitServers(parseConninfo(text))).toThrow(expect.objectContaining({ code: INVALID_CONNINFO }));
 });
 
 test("reads the unquoted values of pg_stat_wal_receiver", () => {

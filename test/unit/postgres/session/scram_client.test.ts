@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { ScramClient, ScramRequired } from "../../../../src/postgres/session/scram_client.js";
+import { ScramClient } from "../../../../src/postgres/session/scram_client.js";
 import { Session } from "../../../../src/postgres/session/session.js";
 import { PASSWORD_REQUESTS, recordingServer } from "../../../support/recording_server.js";
 import { tempDir } from "../../../support/temp_dir.js";
@@ -13,7 +13,7 @@ test.each(Object.entries(PASSWORD_REQUESTS))(
     const { port, received } = await recordingServer(() => message);
     const client = new ScramClient({ host: "127.0.0.1", port, user: "r", database: "d", password: "sesame" });
     client.on("error", () => undefined);
-    await expect(client.connect()).rejects.toThrow(ScramRequired);
+    await expect(client.connect()).rejects.toThrow(expect.objectContaining({ code: "SCRAM_REQUIRED" }));
     await client.end();
     expect(received()).not.toMatch(LEAKED);
   },
@@ -25,7 +25,7 @@ test.each(Object.entries(PASSWORD_REQUESTS))(
     const socketDir = await tempDir();
     const { received } = await recordingServer(() => message, join(socketDir, ".s.PGSQL.5432"));
     const login = { socketDir, port: 5432, major: 15, superuser: "postgres", password: "sesame" };
-    await expect(Session.open(login)).rejects.toMatchObject({ cause: expect.any(ScramRequired) });
+    await expect(Session.open(login)).rejects.toMatchObject({ cause: { code: "SCRAM_REQUIRED" } });
     expect(received()).not.toMatch(LEAKED);
   },
 );

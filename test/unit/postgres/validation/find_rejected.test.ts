@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { type Attempt, BaselineStartFailed, findRefused } from "../../../../src/postgres/validation/find_rejected.js";
+import { type Attempt, findRefused } from "../../../../src/postgres/validation/find_rejected.js";
 import type { Part } from "../../../../src/postgres/validation/parts.js";
 
 function setting(name: string, text: string): Part {
@@ -62,6 +62,8 @@ describe("search for rejected settings", () => {
   });
 
   it("reports no setting if PostgreSQL also fails to start without any", async () => {
-    await expect(findRefused(MANY, () => Promise.resolve("no such user"))).rejects.toThrow(BaselineStartFailed);
+    await expect(findRefused(MANY, () => Promise.resolve("no such user"))).rejects.toThrow(
+      expect.objectContaining({ code: "BASELINE_START_FAILED" }),
+    );
   });
 });

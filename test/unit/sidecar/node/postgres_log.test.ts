@@ -3,7 +3,6 @@ import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { createLog } from "../../../../src/platform/telemetry/log.js";
 import { forwardPostgresLog } from "../../../../src/sidecar/node/postgres_log.js";
-import { StartRefused } from "../../../../src/sidecar/node/state.js";
 import { tempDir } from "../../../support/temp_dir.js";
 
 async function setUp() {
@@ -21,7 +20,7 @@ async function setUp() {
 test("forwarding is off by default, and an unknown value is refused", async () => {
   const { start } = await setUp();
   for (const setting of [undefined, "", "off"]) expect(await start(setting)).toBeNull();
-  await expect(start("yes")).rejects.toBeInstanceOf(StartRefused);
+  await expect(start("yes")).rejects.toMatchObject({ code: "start_refused" });
 });
 
 test("lines are logged as JSON at any log level, without passwords, and are not kept for support bundles", async () => {

@@ -2,10 +2,11 @@
 
 import { requireConfirmation } from "../../../../admin_client/confirmation.js";
 import { type AdminContext, stderrLines } from "../../../../admin_client/context.js";
-import { CommandFailed, EXIT, errorCodeOf } from "../../../../admin_client/errors.js";
+import { CommandFailed, EXIT } from "../../../../admin_client/errors.js";
 import { requireClientTls } from "../../../../admin_client/sidecars/certificates.js";
 import { fetchAllStatuses, mostCurrentStatus } from "../../../../admin_client/sidecars/status_query.js";
 import type { ClusterConfig, NodeConfig } from "../../../../config/cluster_config.js";
+import { errorCodeOf } from "../../../../core/failure.js";
 import type { LeaveRefusal } from "../../../../core/proposal/last_leader.js";
 import { type LeaveSettings, refuseIfNeeded, targetRole } from "../../decide.js";
 import type { LeaveJson } from "../../schema.js";

@@ -1,10 +1,11 @@
 /** Translates a Patroni cluster to a Quorate configuration, and reports what became of each key. */
+
 import { isDeepStrictEqual } from "node:util";
 import { Document } from "yaml";
 import { DETECT_DEFAULT_MS, walSendersNeeded } from "../../../../config/derive.js";
 import { isLoopback, sameAddress } from "../../../../config/hosts.js";
 import { DEFAULT_PORT } from "../../../../config/resolve.js";
-import { CodedError } from "../../../../platform/errors.js";
+import { Failure } from "../../../../core/failure.js";
 import { REJECT_ALL } from "../../../../postgres/hba_lines.js";
 import { translateAccess } from "./access.js";
 import { displayName, type EffectiveConfig, type Source } from "./effective.js";
@@ -54,7 +55,7 @@ const CLUSTER_NAME_MAX = 63;
 const HBA = pathKey("postgres", "hba");
 const HTTP_HOST = pathKey("http", "host");
 
-/** @throws CodedError if the input is invalid. */
+/** @throws Failure if the input is invalid. */
 export async function importCluster(request: ImportRequest): Promise<ImportedCluster> {
   const { dynamic, nodes: sources } = await readSources(request);
   const walSenders = walSendersNeeded(sources.length + request.added.length);
@@ -81,7 +82,7 @@ export async function importCluster(request: ImportRequest): Promise<ImportedClu
   ];
   const twice = nodes.find(({ id }, i) => nodes.findIndex((node) => node.id === id) < i);
   if (twice !== undefined)
-    throw new CodedError("duplicate_node_id", `duplicate node name ${twice.id}`, { hint: "specify each node once" });
+    throw new Failure("duplicate_node_id", `duplicate node name ${twice.id}`, { hint: "specify each node once" });
 
   const members = nodes.filter(({ own }) => !own.has(pathKey("observer"))).length;
   const warnings: Warning[] = [];

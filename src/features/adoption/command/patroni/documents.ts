@@ -1,11 +1,12 @@
 /** Reads Patroni's YAML and JSON files as Patroni does. No error quotes a file, since a line may hold a password. */
+
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { isScalar, LineCounter, parseDocument, type Scalar, visit } from "yaml";
 import { readText } from "../../../../config/text.js";
 import { exceededYamlLimit } from "../../../../config/yaml_limits.js";
+import { Failure } from "../../../../core/failure.js";
 import { lookUp } from "../../../../core/lookup.js";
-import { CodedError } from "../../../../platform/errors.js";
 
 /** Numbers are strings, so that `0640` and `1.10` keep their spelling. */
 export type Value = string | boolean | null | readonly Value[] | Tree;
@@ -19,8 +20,8 @@ export interface PatroniDocument {
   readonly tree: Tree;
 }
 
-export function invalidInput(origin: string, detail: string, hint: string): CodedError {
-  return new CodedError("invalid_patroni_config", `could not import ${origin}: ${detail}`, { hint });
+export function invalidInput(origin: string, detail: string, hint: string): Failure {
+  return new Failure("invalid_patroni_config", `could not import ${origin}: ${detail}`, { hint });
 }
 
 export function isTree(value: Value | undefined): value is Tree {

@@ -1,8 +1,9 @@
 /** Translates the configuration of the Patroni that manages a server, for `quorate adopt --plan`. */
+
 import { readdir, readlink, realpath } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { CodedError } from "../../../../platform/errors.js";
+import { hasPublicCode } from "../../../../core/failure.js";
 import { readArguments } from "../../../../platform/process/titles.js";
 import { REJECT_ALL } from "../../../../postgres/hba_lines.js";
 import { type ImportedCluster, importCluster } from "./cluster.js";
@@ -35,7 +36,7 @@ export async function findLocalConfig(dataDir: string): Promise<LocalConfig | nu
   for (const { path, cwd } of [...(await runningConfigs()), ...paths.map((path) => ({ path, cwd: "/" }))]) {
     // A file that this user cannot read or parse is not the one that Patroni uses, since it runs as the same user.
     const local = await readLocalConfig(path).catch((error: unknown) => {
-      if (error instanceof CodedError) return null;
+      if (hasPublicCode(error)) return null;
       throw error;
     });
     const named = local && valueAt(local.tree, "postgresql", "data_dir");

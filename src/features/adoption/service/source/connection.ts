@@ -1,6 +1,7 @@
 /** Connections to the servers of a cluster on other hosts. */
 
-import { CodedError, connectionErrorMessage, errorMessage } from "../../../../platform/errors.js";
+import { Failure } from "../../../../core/failure.js";
+import { connectionErrorMessage, errorMessage } from "../../../../platform/errors.js";
 import { hostResolver } from "../../../../platform/host_resolver.js";
 import type { BackupSource } from "../../../../postgres/clone/base_backup_protocol.js";
 import { connectRemote } from "../../../../postgres/session/connect_remote.js";
@@ -72,9 +73,9 @@ export async function findPrimary(source: Source, system: string | undefined) {
     const found = await identify(source, server).catch(connectionErrorMessage);
     if (typeof found === "string") failures.push(`${nameOf(server)}: ${found}`);
     else if (found.standby) failures.push(`${nameOf(server)} is a standby`);
-    else if (!found.superuser) throw new CodedError("not_superuser", `role ${source.user} is not a superuser`);
+    else if (!found.superuser) throw new Failure("not_superuser", `role ${source.user} is not a superuser`);
     else if (system === undefined || found.system === system) return found;
-    else throw new CodedError("other_source", `this node's copy is not from the cluster at ${nameOf(server)}`);
+    else throw new Failure("other_source", `this node's copy is not from the cluster at ${nameOf(server)}`);
   }
-  throw new CodedError("source_unreachable", `could not connect to the source's primary: ${failures.join(", ")}`);
+  throw new Failure("source_unreachable", `could not connect to the source's primary: ${failures.join(", ")}`);
 }

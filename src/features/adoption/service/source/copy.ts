@@ -3,14 +3,15 @@
 import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import * as z from "zod";
+import { Failure } from "../../../../core/failure.js";
 import type { Durable } from "../../../../core/state/durable.js";
 import { formatLsn, type Lsn } from "../../../../core/wal/lsn.js";
 import { syncDirectory, writeFileDurably } from "../../../../platform/durable_files.js";
-import { CodedError } from "../../../../platform/errors.js";
+import { wrapError } from "../../../../platform/errors.js";
 import { exists } from "../../../../platform/exists.js";
 import { readIntactJsonFile, writeJsonFile } from "../../../../platform/json_file.js";
 import { deadlineAfter } from "../../../../platform/polling.js";
-import { baseBackup, discardClone } from "../../../../postgres/clone/base_backup.js";
+import { baseBackup, CloneFailed, discardClone } from "../../../../postgres/clone/base_backup.js";
 import { readControlData } from "../../../../postgres/data_directory/control_data.js";
 import { hasData } from "../../../../postgres/data_directory/data_dir.js";
 import { readHistory } from "../../../../postgres/data_directory/history_file.js";
@@ -114,6 +115,8 @@ export class SourceCopy {
           ...inPhase("cloning"),
           percent: totalBytes && Math.min(99, Math.floor((100 * receivedBytes) / totalBytes)),
         }),
+    }).catch((error: unknown) => {
+      throw error instanceof CloneFailed ? wrapError("copy_failed", "", error) : error;
     });
   }
 
@@ -137,8 +140,8 @@ export class SourceCopy {
     const tail = await readLogPart(server.logFile, LOG_TAIL_BYTES, (size) => Math.max(0, size - LOG_TAIL_BYTES));
     const cause = [...tail.toString().matchAll(STREAM_ERROR)].at(-1)?.[1] ?? `see ${server.logFile}`;
     if (/has already been removed/.test(cause))
-      throw new CodedError("wal_removed", "the source has removed WAL that the copy needs, so it must be cloned again");
-    throw new CodedError("not_streaming", `could not stream from the source: ${cause}`);
+      throw new Failure("wal_removed", "the source has removed WAL that the copy needs, so it must be cloned again");
+    throw new Failure("not_streaming", `could not stream from the source: ${cause}`);
   }
 
   /** Replays the final checkpoint, and shuts down cleanly, which makes it the copy's restartpoint. */
@@ -179,7 +182,7 @@ export class SourceCopy {
     const file = await readHistory(dir, control.checkpointTimeline);
     const wasPrimary = !(await exists(join(dir, "standby.signal"))) && !(await exists(join(dir, "backup_label")));
     if (String(control.systemIdentifier) !== system || wasPrimary || file.kind !== "history")
-      throw new CodedError("foreign_directory", `${dir} is not a standby of the source`);
+      throw new Failure("foreign_directory", `${dir} is not a standby of the source`);
     const [passfile, sslrootcert] = [join(this.directory, "pgpass"), join(this.directory, "ca.crt")];
     await writeFileDurably({
       path: passfile,

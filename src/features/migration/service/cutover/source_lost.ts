@@ -3,8 +3,10 @@
  * arrived, so this is the one operation that can lose acknowledged rows.
  * docs/operations/online-migration.md#if-the-source-is-lost
  */
+
 import { type Client, DatabaseError } from "pg";
-import { ConninfoError } from "../../../../postgres/session/conninfo.js";
+import { isFailure } from "../../../../core/failure.js";
+import { INVALID_CONNINFO } from "../../../../postgres/session/conninfo.js";
 import { destroyClient } from "../../../../postgres/session/destroy_client.js";
 import { addressesOf, hostPortOf, openSession, uriWithDatabase } from "../../../../postgres/session/logical_session.js";
 import type { Endpoint, PossibleLoss, SourceLostRequest } from "../../schema.js";
@@ -75,7 +77,7 @@ async function requireSourceDown(source: Endpoint, target: Endpoint, { databases
       },
       (error: unknown) => {
         // The server was not contacted.
-        if (error instanceof ConninfoError) throw error;
+        if (isFailure(error, INVALID_CONNINFO)) throw error;
         return isUnreachable(error) ? [] : [hostPortOf(uri)];
       },
     ),

@@ -4,7 +4,7 @@ import type { WorkerFailure } from "../../schema.js";
 import type { Pair } from "./markers.js";
 import { hasMarker, writeMarker } from "./publication.js";
 import { tablesStillCopying } from "./subscription.js";
-import { WorkerFailed, WorkerWatch, workerFailure } from "./worker_failure.js";
+import { WorkerWatch, workerFailed, workerFailure } from "./worker_failure.js";
 
 export interface CatchUp extends Pick<Pair, "database" | "from" | "to"> {
   readonly report: (line: string) => void;
@@ -22,7 +22,7 @@ export async function requireCatchUp(work: CatchUp, repair = async () => false):
   for (;;) {
     const failure = await awaitCatchUp(work, "everything");
     if (failure === null) return;
-    if (!(await repair())) throw new WorkerFailed(work.database, failure);
+    if (!(await repair())) throw workerFailed(work.database, failure);
   }
 }
 
@@ -41,7 +41,7 @@ export async function replicationFailure(work: CatchUp): Promise<WorkerFailure |
 /** Returns at once unless a worker is failing. */
 export async function requireWorkingSubscription(pair: Pick<Pair, "database" | "to">): Promise<void> {
   const failure = await awaitRecovery(pair);
-  if (failure !== null) throw new WorkerFailed(pair.database, failure);
+  if (failure !== null) throw workerFailed(pair.database, failure);
 }
 
 async function awaitRecovery({ database, to }: Pick<Pair, "database" | "to">): Promise<WorkerFailure | null> {

@@ -8,7 +8,7 @@ import type { CutoverRequest } from "../../schema.js";
 import { MigrationRefused } from "../error.js";
 import type { MigratedDatabase } from "../state.js";
 import { hasMarker, writeMarker } from "./publication.js";
-import { WorkerFailed, WorkerWatch, workerFailure } from "./worker_failure.js";
+import { WorkerWatch, workerFailed, workerFailure } from "./worker_failure.js";
 
 /** A marker that arrives within this time shows that every worker is running and none is lagging. */
 const READY_MS = 300;
@@ -51,7 +51,7 @@ export async function awaitLowLag(pairs: readonly Pair[], { deadlineMs, report }
   }
 }
 
-/** @returns the databases whose marker was late. @throws WorkerFailed if the cause is an error, not lag. */
+/** @returns the databases whose marker was late. @throws MigrationRefused if the cause is an error, not lag. */
 export async function passMarkers(pairs: readonly Pair[], untilMs: number): Promise<readonly string[]> {
   const late = await Promise.all(
     pairs.map(async ({ database, from, to }) => {
@@ -61,7 +61,7 @@ export async function passMarkers(pairs: readonly Pair[], untilMs: number): Prom
       while (!(await hasMarker(to, marker))) {
         const isLate = performance.now() > untilMs;
         const failure = isLate ? await workerFailure(to, database) : await watch.persistentFailure();
-        if (failure !== null) throw new WorkerFailed(database, failure);
+        if (failure !== null) throw workerFailed(database, failure);
         if (isLate) return [database.name];
         await sleep(Math.min(POLL_MAX_MS, Math.max(POLL_MIN_MS, POLL_SHARE * (performance.now() - writtenMs))));
       }

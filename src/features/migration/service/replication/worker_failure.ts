@@ -223,13 +223,9 @@ export async function workerFailure(client: Client, database: MigratedDatabase):
   return state === null || isHealthy(state) ? null : ((await diagnose(client, database, state))?.failure ?? null);
 }
 
-export class WorkerFailed extends MigrationRefused {
-  constructor(
-    database: MigratedDatabase,
-    readonly failure: WorkerFailure,
-  ) {
-    super(`replication is failing: ${failureText(database.name, failure)}`, failure.next, "worker_failed");
-  }
+export function workerFailed(database: MigratedDatabase, failure: WorkerFailure): MigrationRefused {
+  const reason = `replication is failing: ${failureText(database.name, failure)}`;
+  return new MigrationRefused(reason, failure.next, "worker_failed");
 }
 
 const CHECK_EVERY_MS = 500;

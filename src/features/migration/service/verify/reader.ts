@@ -5,7 +5,9 @@
  * which its owner chooses. A superuser therefore runs each query inside a SECURITY DEFINER function of that owner.
  * Unlike SET ROLE, that cannot be undone by the code it calls.
  */
+
 import { type Client, escapeLiteral, type QueryResult } from "pg";
+import { Failure } from "../../../../core/failure.js";
 import { USER_TABLES_SQL } from "../replication/publication.js";
 import { firstValue, type Row, rowsOf } from "../session.js";
 import type { Table } from "./tables.js";
@@ -47,7 +49,7 @@ const runnerBody = (owner: string, { role, login }: Row) => `
   end`;
 
 /** The snapshot no longer shows the rows of the table: TRUNCATE and rewrites are not MVCC-safe. */
-export class TableChanged extends Error {}
+const tableChanged = () => new Failure("TABLE_CHANGED", "the table was truncated or rewritten after the snapshot");
 
 export class Reader {
   private constructor(
@@ -91,7 +93,7 @@ export class Reader {
 
   private async readChunk(table: Table, rows: string, query: (rows: string) => string): Promise<string[]> {
     const { client, owners } = this;
-    if (owners?.has(table.owner) === false) throw new TableChanged();
+    if (owners?.has(table.owner) === false) throw tableChanged();
     // Privileges and row security are checked for the owner of a view, while functions still run as the caller.
     const needsView = owners !== null && !table.ownerReadsAll;
     const view = `create temporary view quorate_verify as ${rows}; grant select on pg_temp.quorate_verify to public;`;
@@ -102,7 +104,7 @@ export class Reader {
     try {
       const script = `savepoint chunk; ${needsView ? view : ""} ${CHUNK_SETTINGS}; lock only ${table.sqlName} in access share mode; ${unchanged}; ${read}`;
       const [check, result] = ((await client.query(script)) as unknown as QueryResult<Row>[]).slice(-2);
-      if (check?.rows[0]?.same !== "true" || result === undefined) throw new TableChanged();
+      if (check?.rows[0]?.same !== "true" || result === undefined) throw tableChanged();
       return result.rows.map((row) => Object.values(row)[0] ?? "");
     } finally {
       // Releases the lock, drops the view, and reverts any setting that the owner's code has changed.

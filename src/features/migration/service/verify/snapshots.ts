@@ -19,7 +19,7 @@ import type { VerifyRequest } from "../../schema.js";
 import { MigrationRefused } from "../error.js";
 import { PUBLICATION, writeMarker } from "../replication/publication.js";
 import { slotOf } from "../replication/subscription.js";
-import { WorkerFailed, WorkerWatch } from "../replication/worker_failure.js";
+import { WorkerWatch, workerFailed } from "../replication/worker_failure.js";
 import { connectPrimary, firstValue, type Protocol, rowsOf } from "../session.js";
 import type { MigratedDatabase } from "../state.js";
 import { VERIFY_LOCK_HOLDER } from "../waits.js";
@@ -275,7 +275,7 @@ class Attempt {
     const met = async () => {
       if (await condition()) return true;
       const failure = await watch.persistentFailure();
-      if (failure !== null) throw new WorkerFailed(database, failure);
+      if (failure !== null) throw workerFailed(database, failure);
       return false;
     };
     return this.until(met, async () => `the apply worker on ${request.to.name} to catch up`);

@@ -1,6 +1,7 @@
 /** Compares the rows of the source and the target while applications write. */
 
 import { DatabaseError } from "pg";
+import { isFailure } from "../../../../core/failure.js";
 import { hasCode } from "../../../../platform/errors.js";
 import type {
   CutoverVerification,
@@ -23,7 +24,7 @@ import { requireSameMigration } from "../source_address.js";
 import { type MigratedDatabase, readState } from "../state.js";
 import { type Comparison, compareCopies } from "./checksums.js";
 import { copyIdOf, recordVerification } from "./history.js";
-import { Reader, TableChanged } from "./reader.js";
+import { Reader } from "./reader.js";
 import { beginMatchingSnapshots, UNAVAILABLE } from "./snapshots.js";
 import { replicatedBytes, type Table, tablesOf } from "./tables.js";
 
@@ -219,7 +220,7 @@ function skipIfNotComparable(
 /** @throws the error unless it concerns one table only. */
 function skipForError(error: unknown): Skip {
   const undefinedTableOrColumn = hasCode(error, "42P01") || hasCode(error, "42703");
-  if (error instanceof TableChanged || undefinedTableOrColumn)
+  if (isFailure(error, "TABLE_CHANGED") || undefinedTableOrColumn)
     return { code: "changed", reason: "the table was truncated, rewritten or altered during the verification" };
   if (error instanceof DatabaseError && error.severity !== "FATAL")
     return { code: "unreadable", reason: error.message };

@@ -1,8 +1,8 @@
 /** Finds out how far a WAL archive continues the directory that is kept. */
+import { Failure } from "../../../../core/failure.js";
 import { contains, type History } from "../../../../core/wal/history.js";
 import type { Lsn } from "../../../../core/wal/lsn.js";
 import type { Term } from "../../../../core/wal/position.js";
-import { CodedError } from "../../../../platform/errors.js";
 import { formatMicros } from "../../../../platform/format.js";
 import { abortAfter } from "../../../../platform/polling.js";
 import { noteProgress } from "../../../../platform/progress.js";
@@ -89,7 +89,7 @@ async function archivedHistory({ repository, own, signal }: Survey, timeline: Te
   const file = bytes === null ? null : parseHistoryFile(timeline, bytes);
   if (file?.kind === "history") return file.history;
   if (own.files?.history.timeline === timeline) return own.files.history;
-  throw new CodedError("wal_fetch_failed", `the archive has no valid history file for timeline ${timeline}`);
+  throw new Failure("wal_fetch_failed", `the archive has no valid history file for timeline ${timeline}`);
 }
 
 function inspectRange({ start, repository, own, signal }: Survey, full: History, last: bigint): Promise<ArchivedRange> {

@@ -1,13 +1,14 @@
 /** Reports this node's WAL to the node that is kept, and reads that of the other nodes. */
+
 import { sendJsonRequest } from "../../../../admin_client/sidecars/json_request.js";
 import type { NodeConfig } from "../../../../config/cluster_config.js";
 import { isLoopback } from "../../../../config/hosts.js";
+import { Failure } from "../../../../core/failure.js";
 import { TERM_REAL_MAX } from "../../../../core/limits.js";
 import { knownMembers } from "../../../../core/view/membership.js";
 import { hasVote } from "../../../../core/view/self.js";
 import { isRemoved } from "../../../../core/view/standing.js";
 import { formatLsn } from "../../../../core/wal/lsn.js";
-import { CodedError } from "../../../../platform/errors.js";
 import { formatMicros } from "../../../../platform/format.js";
 import { deadlineAfter } from "../../../../platform/polling.js";
 import { readControlData } from "../../../../postgres/data_directory/control_data.js";
@@ -73,7 +74,7 @@ export async function reportNode(context: NodeContext, readWal: () => Promise<Lo
 
 export async function readOwnPiece(node: NodeConfig, wal: LocalWal, number: bigint, offset: number): Promise<Buffer> {
   if (node.tls === null && !(isLoopback(node.host) && process.platform === "linux"))
-    throw new CodedError("not_authenticated", "WAL is not sent to a node that cannot be authenticated", {
+    throw new Failure("not_authenticated", "WAL is not sent to a node that cannot be authenticated", {
       hint: "enable TLS",
     });
   const segment = await openSegment(wal, number);

@@ -1,10 +1,12 @@
 /** Brings the stopped data directory to the end of the WAL that the plan has found. Every step is safe to repeat. */
+
 import { copyFile, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { Failure } from "../../../../core/failure.js";
 import { contains, type History } from "../../../../core/wal/history.js";
 import { formatLsn, type Lsn } from "../../../../core/wal/lsn.js";
 import { syncDirectory, syncFile, writeFileDurably } from "../../../../platform/durable_files.js";
-import { CodedError, hasCode } from "../../../../platform/errors.js";
+import { hasCode } from "../../../../platform/errors.js";
 import { ifExists } from "../../../../platform/exists.js";
 import { childEnvironment } from "../../../../platform/process/child_environment.js";
 import { runProgram } from "../../../../platform/process/run_program.js";
@@ -47,7 +49,7 @@ export async function recoverWal(recovery: Recovery, own: OwnWal): Promise<OwnWa
   if (plan.peer !== null) wal = await copyFromPeer(recovery, plan.peer, wal);
   const isShort = wal.end.lsn < wal.consistentAt;
   if (wal.files === null || (isShort && plan.json.inconsistent === null))
-    throw new CodedError("wal_damaged", describeShortWal(wal));
+    throw new Failure("wal_damaged", describeShortWal(wal));
   // A standby would wait for more WAL forever, or refuse the WAL of pg_resetwal.
   if (isShort || (await readControlData(dataDir)).walLevelMinimal) return recoverAsPrimary(recovery, wal.files.history);
   // PostgreSQL would name a timeline that it has not reached as the parent of the new one.
@@ -137,7 +139,7 @@ async function copyFromPeer(recovery: Recovery, peer: NonNullable<LastCopyPlan["
 async function requireEnd({ dataDir }: SafeStartOptions, lsn: Lsn, source: string, toOmit: string): Promise<OwnWal> {
   const wal = await readOwnWal(dataDir);
   if (wal.end.lsn >= lsn) return wal;
-  throw new CodedError(
+  throw new Failure(
     "wal_fetch_failed",
     `the WAL from ${source} is invalid at ${formatLsn(wal.end.lsn)}, before ${formatLsn(lsn)}. To continue without the rest, ${toOmit}`,
   );
@@ -169,6 +171,6 @@ async function recoverAsPrimary(recovery: Recovery, history: History): Promise<O
   const { failure, stderr } = await runProgram(join(binaries.binDir, "postgres"), args, run).finally(() =>
     setSignalFile(options, "standby.signal"),
   );
-  if (failure !== null) throw new CodedError("cannot_open", `crash recovery failed with ${failure}: ${stderr.trim()}`);
+  if (failure !== null) throw new Failure("cannot_open", `crash recovery failed with ${failure}: ${stderr.trim()}`);
   return readOwnWal(dir);
 }

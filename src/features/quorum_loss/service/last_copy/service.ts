@@ -1,13 +1,14 @@
 /** The sidecar's side of `quorate force-remove --keep` and `quorate open-snapshot`. */
 
+import { errorCodeOf, Failure } from "../../../../core/failure.js";
 import type { State } from "../../../../core/state/state.js";
 import { includesNode } from "../../../../core/view/forks.js";
 import { knownMembers } from "../../../../core/view/membership.js";
 import { standingOf } from "../../../../core/view/standing.js";
-import { CodedError, errorMessage } from "../../../../platform/errors.js";
+import { errorMessage } from "../../../../platform/errors.js";
 import { withTimeout } from "../../../../platform/polling.js";
 import { markRecoveryPending } from "../../../../sidecar/node/inactive_node.js";
-import { codeOf, Job } from "../../../../sidecar/node/jobs.js";
+import { Job } from "../../../../sidecar/node/jobs.js";
 import type { NodeContext } from "../../../../sidecar/node/service.js";
 import { buildStartOptions } from "../../../../sidecar/node/start_options.js";
 import { newIdentity } from "../../../../sidecar/node/state.js";
@@ -72,7 +73,7 @@ export class LastCopyService {
   }
 
   async close(): Promise<void> {
-    const reason = new CodedError("stopping", "the sidecar is stopping");
+    const reason = new Failure("stopping", "the sidecar is stopping");
     await Promise.all([this.planning?.job.abort(reason), this.opening?.abort(reason)]);
   }
 
@@ -84,7 +85,7 @@ export class LastCopyService {
   handle(request: LastCopyRequest): Promise<LastCopyResponse> {
     return this.execute(request).catch((error: unknown) => ({
       kind: "refused",
-      code: codeOf(error, "failed"),
+      code: errorCodeOf(error, "failed"),
       message: `${this.context.node.id}: ${errorMessage(error)}`,
     }));
   }
@@ -113,13 +114,13 @@ export class LastCopyService {
   private startOptions() {
     const { node, environment } = this.context;
     const { programs } = environment;
-    if (programs === null) throw new CodedError("no_data", "a witness has no database");
+    if (programs === null) throw new Failure("no_data", "a witness has no database");
     return buildStartOptions(node, { ...environment, binaries: () => programs.binaries });
   }
 
   private refuseIfOpening(): void {
     if (this.progress().kind === "working")
-      throw new CodedError("in_progress", "the recovery is already in progress", {
+      throw new Failure("in_progress", "the recovery is already in progress", {
         hint: "quorate status shows its progress",
       });
   }
@@ -153,7 +154,7 @@ export class LastCopyService {
     const { planning } = this;
     this.refuseIfOpening();
     if (planning?.request.plan !== id || !planning.request.verifies)
-      throw new CodedError("plan_outdated", "the sidecar no longer has the confirmed plan", {
+      throw new Failure("plan_outdated", "the sidecar no longer has the confirmed plan", {
         hint: "repeat the command",
       });
     this.planning = null;
@@ -164,7 +165,7 @@ export class LastCopyService {
       (await checkArchiveIsStill(this.context, plan.stillArchives)) ??
       findObstacle(core.loop.state) ??
       (await findDiskObstacle(this.startOptions()));
-    if (obstacle !== null) throw new CodedError(obstacle.code, obstacle.reason, { hint: obstacle.next_step });
+    if (obstacle !== null) throw new Failure(obstacle.code, obstacle.reason, { hint: obstacle.next_step });
     const incarnation = this.chooseIncarnation();
     await markRecoveryPending(environment, incarnation);
     confirmed = { plan, incarnation, cause };
@@ -198,8 +199,8 @@ export class LastCopyService {
   }
 }
 
-function planReplaced(): CodedError {
-  return new CodedError("plan_outdated", "the comparison was canceled by another quorate force-remove");
+function planReplaced(): Failure {
+  return new Failure("plan_outdated", "the comparison was canceled by another quorate force-remove");
 }
 
 function working({ phase, percent }: Job): LastCopyResponse {

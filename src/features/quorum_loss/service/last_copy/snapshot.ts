@@ -1,7 +1,8 @@
 /** What `quorate open-snapshot` does differently from the recovery of the last copy: docs/operations/staging.md */
 
+import { hasPublicCode } from "../../../../core/failure.js";
 import { formatPosition } from "../../../../core/wal/position.js";
-import { CodedError, errorParts } from "../../../../platform/errors.js";
+import { errorParts } from "../../../../platform/errors.js";
 import { markAsCopy } from "../../../../postgres/backup_repository/ownership.js";
 import { listExternalDirs, WAL_LINK } from "../../../../postgres/data_directory/external_dirs.js";
 import { beginCopy, readClusterName } from "../../../../postgres/data_directory/origin.js";
@@ -54,7 +55,7 @@ export async function checkSnapshot(
     const used = await checkOwnArchiveIsEmpty(start, signal);
     return used && { code: used.code, reason: used.reason, next_step: used.nextStep };
   } catch (error) {
-    if (!(error instanceof CodedError)) throw error;
+    if (!hasPublicCode(error)) throw error;
     const { reason, hint = "fix the cause, and repeat the command" } = errorParts(error);
     return { code: error.code, reason, next_step: hint };
   }

@@ -1,11 +1,12 @@
 /** Copies the WAL of a force-removed node from the branch point, and lists the transactions in that copy. */
+
 import { mkdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { Failure } from "../../../../core/failure.js";
 import type { History } from "../../../../core/wal/history.js";
 import { formatLsn, type Lsn } from "../../../../core/wal/lsn.js";
 import type { Position, Term } from "../../../../core/wal/position.js";
 import { syncDirectory } from "../../../../platform/durable_files.js";
-import { CodedError } from "../../../../platform/errors.js";
 import { formatBytes, formatMicros } from "../../../../platform/format.js";
 import { forkPoint } from "../../../../postgres/data_directory/diverged_wal.js";
 import { formatHistoryFile, historyAt, historyFileName } from "../../../../postgres/data_directory/history_file.js";
@@ -54,10 +55,7 @@ export function branchPoint(own: History, end: Position, cluster: History, term:
       : { timeline: unshared, ancestors: history.ancestors.filter(({ timeline }) => timeline < term) };
   const fork = forkPoint(before(own, term + 1n), before(cluster, term));
   if (fork === null)
-    throw new CodedError(
-      "unrelated_history",
-      "the timeline histories of this node and the leader have no branch point",
-    );
+    throw new Failure("unrelated_history", "the timeline histories of this node and the leader have no branch point");
   return fork.lsn < end.lsn ? fork : end;
 }
 
@@ -117,10 +115,7 @@ async function copyWal(wal: LocalWal, first: bigint, to: string, onProgress: (ls
     onProgress(startOf(wal, number));
     const segment = await openSegment(wal, number);
     if (segment === null)
-      throw new CodedError(
-        "wal_unreadable",
-        `the WAL at ${formatLsn(startOf(wal, number))} was removed while saving it`,
-      );
+      throw new Failure("wal_unreadable", `the WAL at ${formatLsn(startOf(wal, number))} was removed while saving it`);
     await writeInPieces(join(to, segment.name), async (append) => {
       const pieces = segment.handle.createReadStream({ start: 0, highWaterMark: 2 ** 20, autoClose: false });
       for await (const piece of pieces) await append(piece);

@@ -1,7 +1,9 @@
 /** Saves the rows that the discarded transactions inserted or updated, from the data of a force-removed node. */
+
 import { open } from "node:fs/promises";
 import { join } from "node:path";
-import { CodedError, errorMessage } from "../../../../platform/errors.js";
+import { hasPublicCode } from "../../../../core/failure.js";
+import { errorMessage } from "../../../../platform/errors.js";
 import { formatMegabytes } from "../../../../platform/format.js";
 import type { SqlRunner } from "../../../../postgres/session/runner.js";
 import type { LostRow } from "../../schema/lost.js";
@@ -76,7 +78,7 @@ async function saveTable(session: SqlRunner, oid: number, all: readonly RowLocat
   } catch (error) {
     const code = error instanceof Error && "code" in error ? String(error.code) : "";
     if (code !== "user_defined_code" && !TABLE_ERROR.test(code)) throw error;
-    const unread = { code: error instanceof CodedError ? code : "table_unreadable", text: errorMessage(error) };
+    const unread = { code: hasPublicCode(error) ? code : "table_unreadable", text: errorMessage(error) };
     await write(jsonLines(locations.map((location) => line(location, null, unread))));
   }
 }

@@ -5,16 +5,17 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { applyDelayOf } from "../../../../config/apply_delay.js";
 import { isLoopback } from "../../../../config/hosts.js";
+import { errorCodeOf, Failure } from "../../../../core/failure.js";
 import type { State } from "../../../../core/state/state.js";
 import { formatLsn, type Lsn, parseLsn } from "../../../../core/wal/lsn.js";
-import { CodedError, errorMessage } from "../../../../platform/errors.js";
+import { errorMessage } from "../../../../platform/errors.js";
 import { exists } from "../../../../platform/exists.js";
 import { formatBytes, formatMicros } from "../../../../platform/format.js";
 import { deadlineAfter, withTimeout } from "../../../../platform/polling.js";
 import { ProgressDeadline } from "../../../../platform/progress.js";
 import { readRemovals } from "../../../../postgres/rulesets/force_removed_table.js";
 import type { Instance } from "../../../../postgres/server/instance.js";
-import { codeOf, Job } from "../../../../sidecar/node/jobs.js";
+import { Job } from "../../../../sidecar/node/jobs.js";
 import { nodeViewOf } from "../../../../sidecar/node/node_view.js";
 import type { NodeContext } from "../../../../sidecar/node/service.js";
 import { isDown, isSettled } from "../../decide/removed_node.js";
@@ -54,7 +55,7 @@ export class LostService {
   handle(request: LostRequest): Promise<LostResponse> {
     return this.execute(request).catch((error: unknown) => ({
       kind: "refused",
-      code: codeOf(error, "failed"),
+      code: errorCodeOf(error, "failed"),
       message: `${this.parts.node.id}: ${errorMessage(error)}`,
     }));
   }
@@ -66,7 +67,7 @@ export class LostService {
 
   /** Resolves once a save has stopped writing files. */
   async close(): Promise<void> {
-    this.closed.abort(new CodedError("stopping", "the sidecar is stopping", { hint: "repeat the command" }));
+    this.closed.abort(new Failure("stopping", "the sidecar is stopping", { hint: "repeat the command" }));
     await this.saving?.job.ended;
   }
 
@@ -94,7 +95,7 @@ export class LostService {
 
   private get state(): State {
     const { state } = this.parts.core;
-    if (state === null) throw new CodedError("not_ready", "the sidecar is still starting");
+    if (state === null) throw new Failure("not_ready", "the sidecar is still starting");
     return state;
   }
 
@@ -126,7 +127,7 @@ export class LostService {
 
   private readonly withDatabase: WithDatabase = async (database, use) => {
     const instance = this.parts.instance();
-    if (instance === null) throw new CodedError("postgres_not_running", "PostgreSQL is not running");
+    if (instance === null) throw new Failure("postgres_not_running", "PostgreSQL is not running");
     return instance.withSession(use, { database, lockTimeoutMs: 5_000 });
   };
 
@@ -141,7 +142,7 @@ export class LostService {
 
   private async removals(): Promise<LostResponse> {
     const view = this.state.volatile.leading === null ? null : nodeViewOf(this.state);
-    if (view === null) throw new CodedError("not_leader", "the node is not an established leader");
+    if (view === null) throw new Failure("not_leader", "the node is not an established leader");
     const ancestors = view.history.ancestors.map(({ timeline, end }) => ({
       timeline: Number(timeline),
       end: formatLsn(end),
@@ -178,10 +179,10 @@ export class LostService {
   private async saveRows(incarnation: string, progress: Progress): Promise<LostResponse> {
     const directory = join(this.root, incarnation);
     const report = await readReport(directory);
-    if (report === null) throw new CodedError("not_saved", `${directory} contains no report`);
+    if (report === null) throw new Failure("not_saved", `${directory} contains no report`);
     if (await exists(join(directory, FILES.rows))) return { kind: "saved", report };
     if (!report.has_catalog || !(await this.untilFinal(incarnation, progress)).hasCatalog)
-      throw new CodedError("rows_unavailable", "no PostgreSQL server has replayed its WAL, so the rows cannot be read");
+      throw new Failure("rows_unavailable", "no PostgreSQL server has replayed its WAL, so the rows cannot be read");
     await saveRows(directory, this.withDatabase, progress);
     return { kind: "saved", report };
   }
@@ -189,9 +190,9 @@ export class LostService {
   /** Waits until the node writes and receives no WAL, and its PostgreSQL has replayed all or cannot start. */
   private async untilFinal(incarnation: string, progress: Progress) {
     if (this.state.durable.incarnation !== incarnation)
-      throw new CodedError("data_replaced", "the node has rejoined, and its former data has been replaced");
+      throw new Failure("data_replaced", "the node has rejoined, and its former data has been replaced");
     if (this.state.durable.forceRemoved !== true)
-      throw new CodedError("not_notified", "no member has notified the node of its removal yet", {
+      throw new Failure("not_notified", "no member has notified the node of its removal yet", {
         hint: "restore its network connection to the members",
       });
     while (!isSettled(this.state) && !isDown(this.state.volatile.postgres)) {
@@ -216,7 +217,7 @@ export class LostService {
         if (replayed >= end) return;
         stall.reached(replayed);
         if (stall.hasPassed())
-          throw new CodedError(
+          throw new Failure(
             "replay_stalled",
             `WAL replay has stopped at ${formatLsn(replayed)}, before ${formatLsn(end)}`,
             { hint: "check the server log" },
@@ -231,7 +232,7 @@ export class LostService {
     const { node } = this.parts;
     const path = join(this.root, incarnation, FILES[file]);
     if (file === "rows" && node.tls === null && !(isLoopback(node.host) && process.platform === "linux"))
-      throw new CodedError("not_authenticated", "rows are not sent to a client that cannot be authenticated", {
+      throw new Failure("not_authenticated", "rows are not sent to a client that cannot be authenticated", {
         hint: `enable TLS, or read ${path} on the node`,
       });
     const handle = await open(path, "r");

@@ -1,10 +1,12 @@
 /** Reads the WAL that a node has on disk, with checksums and in small pieces. */
+
 import { open } from "node:fs/promises";
 import { join } from "node:path";
+import { Failure } from "../../../../core/failure.js";
 import type { History } from "../../../../core/wal/history.js";
 import type { Lsn } from "../../../../core/wal/lsn.js";
 import type { Position } from "../../../../core/wal/position.js";
-import { CodedError, hasCode } from "../../../../platform/errors.js";
+import { hasCode } from "../../../../platform/errors.js";
 import { readControlData } from "../../../../postgres/data_directory/control_data.js";
 import { readHistory } from "../../../../postgres/data_directory/history_file.js";
 import { segmentName } from "../../../../postgres/data_directory/segment_name.js";
@@ -31,7 +33,7 @@ export async function dataNodeWal(dataDir: string, major: number): Promise<Local
   const end = await findWalEnd(dataDir, { timeline, lsn: checkpointLsn });
   const file = end === null ? null : await readHistory(dataDir, end.timeline);
   if (end === null || file?.kind !== "history")
-    throw new CodedError("wal_unreadable", `could not find the end of the WAL in ${join(dataDir, "pg_wal")}`);
+    throw new Failure("wal_unreadable", `could not find the end of the WAL in ${join(dataDir, "pg_wal")}`);
   const directories = [join(dataDir, "pg_wal"), heldDirectory(dataDir)];
   return { directories, history: file.history, segmentBytes: walSegmentBytes, major, end };
 }

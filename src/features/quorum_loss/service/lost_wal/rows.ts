@@ -1,5 +1,5 @@
 /** Reads the rows that given transactions wrote, without running code that a user has defined. */
-import { CodedError } from "../../../../platform/errors.js";
+import { Failure } from "../../../../core/failure.js";
 import type { SqlRunner } from "../../../../postgres/session/runner.js";
 import type { BlockRange } from "./transactions.js";
 
@@ -48,7 +48,7 @@ const TABLE = `
              join pg_roles r on r.oid = p.proowner
             where l.lanname not in ('c', 'internal') and not r.rolsuper) as has_user_code`;
 
-/** @throws CodedError `user_defined_code` if the table cannot be read safely. */
+/** @throws Failure `user_defined_code` if the table cannot be read safely. */
 export async function readRows(
   session: SqlRunner,
   { oid, xids, blocks }: RowSelection,
@@ -56,7 +56,7 @@ export async function readRows(
 ): Promise<void> {
   const [table] = await session.query<{ name: string; columns: string[]; has_user_code: boolean }>(TABLE, [oid]);
   if (table === undefined || table.has_user_code)
-    throw new CodedError(
+    throw new Failure(
       "user_defined_code",
       "an index or statistics expression uses a domain or a function of a role that is not a superuser, and a query " +
         "could run that code as superuser",

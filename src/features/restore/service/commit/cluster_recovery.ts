@@ -6,8 +6,9 @@
 import { documentOf } from "../../../../config/cluster_settings.js";
 import { type RecoveredSettings, type RecoveryNote, recoverSettings } from "../../../../config/recovered_settings.js";
 import { type StoredVersion, storedVersionOf } from "../../../../config/stored_configuration.js";
+import { Failure, hasPublicCode } from "../../../../core/failure.js";
 import type { Term } from "../../../../core/wal/position.js";
-import { CodedError, errorParts } from "../../../../platform/errors.js";
+import { errorParts } from "../../../../platform/errors.js";
 import { formatDuration } from "../../../../platform/format.js";
 import { Periodic } from "../../../../platform/periodic.js";
 import { readCopyId } from "../../../../postgres/backup_repository/ownership.js";
@@ -65,7 +66,7 @@ interface PromotedRestore {
 
 function refusalFor(error: unknown): RecoveryRefusal {
   const { reason, hint: nextStep = "fix the cause, then retry" } = errorParts(error);
-  return { code: error instanceof CodedError ? error.code : "source_not_ready", reason, nextStep };
+  return { code: hasPublicCode(error) ? error.code : "source_not_ready", reason, nextStep };
 }
 
 export class ClusterRecovery {
@@ -158,7 +159,7 @@ export class ClusterRecovery {
     const source = isForeign ? this.repositories.restoreFrom : this.repositories.repository;
     if (source !== undefined) return source;
     const section = isForeign ? "restore_from" : "backup";
-    throw new CodedError(
+    throw new Failure(
       "backup_not_configured",
       `the restored copy was prepared from the section ${section}, which has been removed`,
       { hint: "add it again" },
@@ -219,7 +220,7 @@ export class ClusterRecovery {
     const masking = await reviewMasking(this.context);
     const { config } = this.sourceOf(true);
     if (sourceId !== undefined && sourceId !== repositoryId(config))
-      throw new CodedError(
+      throw new Failure(
         "source_changed",
         `the restored copy on ${this.context.node.id} is not from ${describeRepository(config)}, which restore_from names now`,
         { hint: "repeat quorate restore with --to" },

@@ -4,11 +4,12 @@
  */
 
 import type { NodeConfig } from "../../../../config/cluster_config.js";
+import { Failure } from "../../../../core/failure.js";
 import type { OpId, PostgresReport } from "../../../../core/messages/postgres.js";
 import type { PromoteCopy, RestoreSource, SwapCopy } from "../../../../core/messages/restore.js";
 import { contains } from "../../../../core/wal/history.js";
 import type { Position, Term } from "../../../../core/wal/position.js";
-import { errorMessage, errorParts, HintedError } from "../../../../platform/errors.js";
+import { errorMessage, errorParts } from "../../../../platform/errors.js";
 import { exists } from "../../../../platform/exists.js";
 import { readDataMajorVersion } from "../../../../postgres/binaries/selection.js";
 import { readHistory } from "../../../../postgres/data_directory/history_file.js";
@@ -175,7 +176,7 @@ export class RestoreCommitter implements Restores {
       if (source.isForeign !== true) return;
       await maskCopy(this.options.node, session, server, onProgress).catch((error: unknown) => {
         const hint = "correct the file, and repeat quorate restore with --to";
-        throw new HintedError(errorParts(error).reason, { hint, cause: error });
+        throw new Failure("MASKING_FAILED", errorParts(error).reason, { hint, cause: error });
       });
       await repairRoles(session, { roles: start.hba, credentials: passwords });
     };

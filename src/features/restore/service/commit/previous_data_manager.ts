@@ -1,9 +1,10 @@
 /** Reports this node's previous data in `quorate status`, archives its last WAL, and removes it on request. */
 
+import { Failure } from "../../../../core/failure.js";
 import type { Problem } from "../../../../core/messages/postgres_facts.js";
 import type { PreviousDataDeletion } from "../../../../core/retention/facts.js";
 import { whyKeep } from "../../../../core/retention/rule.js";
-import { CodedError, errorMessage } from "../../../../platform/errors.js";
+import { errorMessage } from "../../../../platform/errors.js";
 import { formatBytes } from "../../../../platform/format.js";
 import { Periodic } from "../../../../platform/periodic.js";
 import { deadlineAfter, pollUntil } from "../../../../platform/polling.js";
@@ -61,13 +62,13 @@ export class PreviousDataManager {
 
   /** Reserves the directory until `release`, and returns its current marker. */
   async take(id: string): Promise<PreviousData> {
-    if (this.held.has(id)) throw new CodedError("previous_data_in_use", `previous data ${id} is in use`);
+    if (this.held.has(id)) throw new Failure("previous_data_in_use", `previous data ${id} is in use`);
     this.held.add(id);
     try {
       // Archiving rewrites the marker.
       await this.stopArchiving();
       const previous = (await this.list()).find((each) => each.id === id);
-      if (previous === undefined) throw new CodedError("no_previous_data", `previous data ${id} does not exist`);
+      if (previous === undefined) throw new Failure("no_previous_data", `previous data ${id} does not exist`);
       await killPrivateServer(previous.dir);
       return previous;
     } catch (error) {
@@ -105,7 +106,7 @@ export class PreviousDataManager {
       if (instance === null) throw new Error("PostgreSQL is not running");
       await this.archive(id, instance, AbortSignal.any([job.signal, this.host().closing]));
     } catch (cause) {
-      throw new CodedError(
+      throw new Failure(
         "previous_wal_not_archived",
         `could not archive the last WAL of ${dir}: ${errorMessage(cause)}`,
         { hint: "fix that and retry, or delete the directory manually to lose its last transactions", cause },

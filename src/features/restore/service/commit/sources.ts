@@ -1,10 +1,10 @@
 /** Decides which of this node's directories may become its data: the restored copy, or previous data. */
 
+import { Failure } from "../../../../core/failure.js";
 import type { RestoreSource } from "../../../../core/messages/restore.js";
 import type { RestoreRecord } from "../../../../core/status/leaderships.js";
 import { contains, type History } from "../../../../core/wal/history.js";
 import { comparePositions, formatPosition, type Position, type Term } from "../../../../core/wal/position.js";
-import { CodedError } from "../../../../platform/errors.js";
 import { readDataMajorVersion } from "../../../../postgres/binaries/selection.js";
 import type { LocalCopy } from "../../../../postgres/clone/local_copy.js";
 import { readHistory } from "../../../../postgres/data_directory/history_file.js";
@@ -50,7 +50,7 @@ export class RestoreSources {
     const found = await this.locate(source);
     const [major, current] = [await readDataMajorVersion(found.dir), await readDataMajorVersion(this.start.dataDir)];
     if (current === null || major === null || major === current) return found;
-    throw new CodedError(
+    throw new Failure(
       "major_version_mismatch",
       `${found.dir} has data of PostgreSQL ${major}, but the cluster has been upgraded to ${current}; ${OLDER_VERSION_HINT}`,
     );
@@ -60,17 +60,17 @@ export class RestoreSources {
     if (source.kind === "restored") {
       const copy = this.copies.ready();
       if (copy?.id === source.id) return { ...copy, isExact: true };
-      throw new CodedError("source_not_ready", `the restored copy ${source.id} is not ready`);
+      throw new Failure("source_not_ready", `the restored copy ${source.id} is not ready`);
     }
     const record = (await this.instance()?.withSession(readRestores))?.at(-1);
     if (record?.term !== source.term || record.previous === null)
-      throw new CodedError("source_not_ready", `term ${source.term} is not the last restore in this node's data`);
+      throw new Failure("source_not_ready", `term ${source.term} is not the last restore in this node's data`);
     for (const previous of await this.previous.list()) {
       if (!(await undoes(previous, record))) continue;
       const target = `before term ${record.term}`;
       return { id: previous.id, dir: previous.dir, target, position: record.previous, isExact: false };
     }
-    throw new CodedError("source_not_ready", `no previous data reaches ${formatPosition(record.previous)}`);
+    throw new Failure("source_not_ready", `no previous data reaches ${formatPosition(record.previous)}`);
   }
 
   async take(source: RestoreSource): Promise<TakenSource> {

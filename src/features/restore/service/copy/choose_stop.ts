@@ -1,5 +1,6 @@
 /** Reads the WAL before a recovery target, and chooses the record at which replay stops. */
 
+import { Failure } from "../../../../core/failure.js";
 import { formatLsn, type Lsn, maxLsn, parseLsn } from "../../../../core/wal/lsn.js";
 import {
   describeTarget,
@@ -7,7 +8,6 @@ import {
   parseMicros,
   type RestorePlan,
 } from "../../../../json_output/restored_copy.js";
-import { CodedError } from "../../../../platform/errors.js";
 import type { BaseBackup } from "../../../../postgres/backup_repository/repository.js";
 import { isSegmentInHistory } from "../../../../postgres/backup_repository/restore_command.js";
 import { parseSegmentName } from "../../../../postgres/data_directory/segment_name.js";
@@ -53,7 +53,7 @@ export async function chooseStop(search: StopSearch): Promise<ChosenStop> {
     return { stop: target };
   const drop = open.unavoidableDrop(backup.stop.lsn);
   if (drop !== undefined)
-    throw new CodedError(
+    throw new Failure(
       "target_within_drop",
       `could not restore to ${describeTarget(plan.request.target)}: ${drop.statement} in transaction ${drop.xid} ` +
         `took effect at LSN ${formatLsn(drop.lsn)}, before later commits that this target includes`,

@@ -3,11 +3,12 @@
 import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import * as z from "zod";
+import { Failure } from "../../../../core/failure.js";
 import { parseLsn } from "../../../../core/wal/lsn.js";
 import type { Position } from "../../../../core/wal/position.js";
 import { exactTargetShape, planShape, reachedShape } from "../../../../json_output/restored_copy.js";
 import { syncDirectory } from "../../../../platform/durable_files.js";
-import { CodedError, errorMessage, hasCode } from "../../../../platform/errors.js";
+import { errorMessage, hasCode } from "../../../../platform/errors.js";
 import { exists } from "../../../../platform/exists.js";
 import { readIntactJsonFile, writeJsonFile } from "../../../../platform/json_file.js";
 import type { OsUser } from "../../../../platform/process/os_user.js";
@@ -63,7 +64,7 @@ export class CopyStore {
       this.marker = await readIntactJsonFile(path, MARKER);
     } catch (error) {
       this.marker = null;
-      throw new CodedError("restore_marker_damaged", errorMessage(error), {
+      throw new Failure("restore_marker_damaged", errorMessage(error), {
         hint: `remove this file and the directory ${this.dataDir}.restored.*, then repeat the command`,
       });
     }
@@ -81,7 +82,7 @@ export class CopyStore {
     const { marker, dataDir } = this;
     if (marker === null) return;
     if (await exists(swapMarkerPath(dataDir)))
-      throw new CodedError(
+      throw new Failure(
         "restored_copy_in_use",
         `could not remove the restored copy: a swap of ${dataDir} is unfinished`,
         { hint: "restart the sidecar" },

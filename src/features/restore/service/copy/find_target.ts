@@ -3,9 +3,9 @@
  * is otherwise unknown, and PostgreSQL would look for it only after that backup.
  */
 
+import { Failure } from "../../../../core/failure.js";
 import { formatLsn, type Lsn, minLsn, parseLsn } from "../../../../core/wal/lsn.js";
 import { describeTarget, type ExactTarget, type RestorePlan } from "../../../../json_output/restored_copy.js";
-import { CodedError } from "../../../../platform/errors.js";
 import type { BaseBackup } from "../../../../postgres/backup_repository/repository.js";
 import { isSegmentInHistory } from "../../../../postgres/backup_repository/restore_command.js";
 import { parseSegmentName } from "../../../../postgres/data_directory/segment_name.js";
@@ -58,7 +58,7 @@ export async function findRecord(
     limit = stop.lsn;
   }
   const gaps = missing.length === 0 ? "" : ` The search ended early at the missing segment ${missing.join(", ")}.`;
-  throw new CodedError(
+  throw new Failure(
     "target_not_found",
     `could not restore to ${describeTarget(target)}: it is not in the WAL archive of timeline ` +
       `${plan.history.timeline}. The recoverable range begins at ${plan.recoverable_from}.${gaps}`,
@@ -89,5 +89,5 @@ export async function findArchiveEnd(
     });
     if (last !== null) return { kind: "lsn", lsn: formatLsn(last), inclusive: true };
   }
-  throw new CodedError("target_not_found", `the archive has no WAL of timeline ${plan.history.timeline}.`);
+  throw new Failure("target_not_found", `the archive has no WAL of timeline ${plan.history.timeline}.`);
 }

@@ -1,5 +1,7 @@
 /** Checks a recovery target against the repository, and chooses the history and the base backup. */
+
 import { randomBytes } from "node:crypto";
+import { Failure, hasPublicCode } from "../../../../core/failure.js";
 import type { RestoreRecord } from "../../../../core/status/leaderships.js";
 import type { History } from "../../../../core/wal/history.js";
 import { formatLsn, type Lsn, parseLsn } from "../../../../core/wal/lsn.js";
@@ -12,7 +14,7 @@ import {
   type RestorePlan,
   type RestoreRequest,
 } from "../../../../json_output/restored_copy.js";
-import { CodedError, errorParts } from "../../../../platform/errors.js";
+import { errorParts } from "../../../../platform/errors.js";
 import { formatMicros } from "../../../../platform/format.js";
 import { usableBackups } from "../../../../postgres/backup_repository/choose_backup.js";
 import type {
@@ -58,21 +60,21 @@ export async function planRestore(options: PlanOptions): Promise<RestorePlan> {
   const contents = await options.source.repository.list(options.signal);
   return planFrom(contents, options).catch((error: unknown) => {
     const older = contents?.beforeUpgrade?.at(-1);
-    if (older === undefined || !(error instanceof CodedError) || !NOT_COVERED.includes(error.code)) throw error;
+    if (older === undefined || !hasPublicCode(error) || !NOT_COVERED.includes(error.code)) throw error;
     const { reason } = errorParts(error);
     const detail = `The backups up to ${older.label} are from an older major version of PostgreSQL`;
-    throw new CodedError(error.code, `${reason}. ${detail}`, { hint: OLDER_VERSION_HINT, cause: error });
+    throw new Failure(error.code, `${reason}. ${detail}`, { hint: OLDER_VERSION_HINT, cause: error });
   });
 }
 
 async function planFrom(contents: RepositoryContents | null, options: PlanOptions): Promise<RestorePlan> {
   const { source, request } = options;
   if (contents === null || contents.backups.length === 0)
-    throw new CodedError("no_backup", "could not restore: the repository has no usable base backup.");
+    throw new Failure("no_backup", "could not restore: the repository has no usable base backup.");
   const upgradeWarnings = checkUpgraded(contents, options);
   const own = source.kind === "restore_from" ? null : options.leader;
   if (own !== null && (contents.systemIdentifier ?? own.systemIdentifier) !== own.systemIdentifier)
-    throw new CodedError(
+    throw new Failure(
       "backup_repository_mismatch",
       `could not restore: the repository belongs to system ${contents.systemIdentifier}, but this cluster is ` +
         `system ${own.systemIdentifier}`,
@@ -88,7 +90,7 @@ async function planFrom(contents: RepositoryContents | null, options: PlanOption
   checkNotAfter(request.target, { from, point, branch });
   const problem = point?.problem ?? null;
   if (problem !== null && request.target.kind === "latest")
-    throw new CodedError("archive_behind", `could not restore to the end of the WAL: ${problem}`, {
+    throw new Failure("archive_behind", `could not restore to the end of the WAL: ${problem}`, {
       hint: "run quorate status, or specify an earlier target",
     });
   const atMs = request.target.kind === "time" ? Date.parse(request.target.time) : Number.NaN;
@@ -121,7 +123,7 @@ function checkUpgraded({ upgradedTo }: RepositoryContents, { leader, request }: 
     "upgrade";
   const hint = `for those commits, restore on empty nodes with PostgreSQL ${upgradedTo}`;
   if (leader !== null && request.target.kind === "latest")
-    throw new CodedError("major_version_mismatch", `could not restore to the end of the WAL: ${reason}`, { hint });
+    throw new Failure("major_version_mismatch", `could not restore to the end of the WAL: ${reason}`, { hint });
   return [{ code: "ends_at_upgrade", message: `${reason}. Hint: ${hint}` }];
 }
 
@@ -141,7 +143,7 @@ async function archivedHistory({ source: { repository }, request, signal }: Plan
   const asked = request.timeline === null ? null : BigInt(request.timeline);
   const newest = [...withHistory, ...withWal].reduce((a, b) => (a > b ? a : b), 0n);
   if (asked === null ? withWal.length === 0 : !withWal.includes(asked))
-    throw new CodedError(
+    throw new Failure(
       "timeline_not_found",
       `could not restore: the archive has no WAL${asked === null ? "" : ` of timeline ${asked}`}. Archived ` +
         `timelines: ${withWal.join(", ") || "none"}.`,
@@ -161,7 +163,7 @@ async function readArchivedHistory(repository: ReadOnlyRepository, timeline: Ter
   const bytes = await repository.historyFile(timeline, signal);
   const file = bytes === null ? null : parseHistoryFile(timeline, bytes);
   if (file?.kind === "history") return file.history;
-  throw new CodedError(
+  throw new Failure(
     "timeline_not_found",
     `could not restore: the archive has no valid history file of timeline ${timeline}`,
     { hint: "choose another timeline with --timeline" },
@@ -180,8 +182,8 @@ export function candidateBackups(
   if (chosen.length > 0) return chosen;
   const hint = "run quorate backup list";
   if (label !== null && !backups.some((backup) => backup.label === label))
-    throw new CodedError("backup_not_found", `could not restore: the repository has no backup ${label}`, { hint });
-  throw new CodedError(
+    throw new Failure("backup_not_found", `could not restore: the repository has no backup ${label}`, { hint });
+  throw new Failure(
     "no_backup",
     `could not restore: ${label === null ? "no backup is" : `backup ${label} is not`} in the history of timeline ` +
       `${history.timeline}`,
@@ -201,7 +203,7 @@ export function backupFor(candidates: readonly BaseBackup[], target: RecoveryTar
   const oldest = candidates.at(-1);
   const range =
     oldest && `${timeOf(oldest.stoppedAtMs)} (LSN ${formatLsn(oldest.stop.lsn)}), the end of ${oldest.label}`;
-  throw new CodedError(
+  throw new Failure(
     "target_before_backup",
     `could not restore to ${describeTarget(target)}: no usable base backup ends before it. The recoverable range ` +
       `begins at ${range}.`,
@@ -222,7 +224,7 @@ function checkNotAfter(target: RecoveryTarget, { from, point, branch }: Range): 
       ? parseMicros(target.time) > now
       : target.kind === "lsn" && end !== null && parseLsn(target.lsn) > end;
   if (!isLater) return;
-  throw new CodedError(
+  throw new Failure(
     "target_in_future",
     `could not restore to ${describeTarget(target)}: it is in the future. The recoverable range is from ${from} to ` +
       `at most ${formatMicros(now)}${end === null ? "" : ` (LSN ${formatLsn(end)})`}`,

@@ -3,6 +3,7 @@
 import { randomBytes } from "node:crypto";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
+import { Failure } from "../../../../core/failure.js";
 import { contains } from "../../../../core/wal/history.js";
 import { formatLsn, maxLsn, parseLsn } from "../../../../core/wal/lsn.js";
 import {
@@ -14,7 +15,7 @@ import {
   type RestorePlan,
   type RestoreWarning,
 } from "../../../../json_output/restored_copy.js";
-import { CodedError, hasCode } from "../../../../platform/errors.js";
+import { hasCode } from "../../../../platform/errors.js";
 import { exists } from "../../../../platform/exists.js";
 import { ArchiveContinuity } from "../../../../postgres/backup_repository/continuity.js";
 import { markAsCopy } from "../../../../postgres/backup_repository/ownership.js";
@@ -93,7 +94,7 @@ export async function prepareCopy(job: Preparation): Promise<CopyMarker & { read
   const control = await readControlData(dir);
   const reached = await readWal((wal) => findReached(wal, control, stopPointOf(stop)));
   if (plan.branch_lsn !== null && parseLsn(reached.lsn) > parseLsn(plan.branch_lsn))
-    throw new CodedError(
+    throw new Failure(
       "target_not_reached",
       `could not restore to ${describeTarget(plan.request.target)}: it is after LSN ${plan.branch_lsn}, where a ` +
         "timeline without archived WAL begins",
@@ -261,7 +262,7 @@ async function notReached(job: Preparation, wal: WalSource, dir: string, backups
   });
   const last = await commitBefore(wal, end);
   const later = backups.findLast(({ start }) => start.lsn > end);
-  return new CodedError(
+  return new Failure(
     "target_not_reached",
     `could not restore to ${describeTarget(plan.request.target)}: segment ${endedAt} is missing from the WAL archive ` +
       `or damaged. The recoverable range is from ${plan.recoverable_from} to LSN ${formatLsn(end)}` +
@@ -295,7 +296,7 @@ export async function startCopy(
   const { lsn } = await server.waitForEndOfWal();
   if (lsn === position.lsn) return server;
   await server.kill();
-  throw new CodedError(
+  throw new Failure(
     "restored_copy_changed",
     `the restored copy in ${dir} ends at LSN ${formatLsn(lsn)} instead of ${marker.reached.lsn}`,
     { hint: "discard it, and restore again" },

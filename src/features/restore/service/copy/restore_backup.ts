@@ -2,8 +2,8 @@
 
 import { access, constants, readdir, rm, symlink } from "node:fs/promises";
 import { basename, dirname, isAbsolute, join } from "node:path";
+import { Failure } from "../../../../core/failure.js";
 import { syncDirectory } from "../../../../platform/durable_files.js";
-import { CodedError } from "../../../../platform/errors.js";
 import { exists } from "../../../../platform/exists.js";
 import type { OsUser } from "../../../../platform/process/os_user.js";
 import type { ReadOnlyRepository, Tablespace, Transfer } from "../../../../postgres/backup_repository/repository.js";
@@ -39,7 +39,7 @@ export interface RestoreBackupOptions extends Transfer {
 export async function restoreBackup(options: RestoreBackupOptions): Promise<void> {
   const { repository, label, dir, user, nodeDataDir, signal, onProgress } = options;
   if (await exists(dir))
-    throw new CodedError("foreign_directory", `could not restore into ${dir}: it exists`, { hint: "move it away" });
+    throw new Failure("foreign_directory", `could not restore into ${dir}: it exists`, { hint: "move it away" });
   const tablespacesDir = newTablespacesDir(dir);
   const subdirectory = `${RESTORED_SUBDIR_PREFIX}${tablespacesDir.slice(-12)}`;
   const own = nodeDataDir === null ? [] : await listExternalDirs(nodeDataDir);
@@ -100,7 +100,7 @@ async function checkLinks(dir: string, expected: readonly ExternalDir[]): Promis
   const others = [...(await listOtherLinks(dir))].map(([link, path]) => ({ link, path }));
   const [foreign] = [...(await listExternalDirs(dir)).filter((part) => !isExpected(part)), ...others];
   if (foreign !== undefined)
-    throw new CodedError(
+    throw new Failure(
       "foreign_link",
       `could not use the restored backup: ${foreign.link} is a symbolic link to ${foreign.path}, which another ` +
         "server may use",

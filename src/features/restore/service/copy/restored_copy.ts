@@ -1,5 +1,6 @@
 /** A node's restored copy: its preparation, its read-only server and its removal. A node has at most one. */
 
+import { errorCodeOf, Failure } from "../../../../core/failure.js";
 import type { History } from "../../../../core/wal/history.js";
 import type { Position } from "../../../../core/wal/position.js";
 import {
@@ -12,7 +13,7 @@ import {
   type Reached,
   type RestorePlan,
 } from "../../../../json_output/restored_copy.js";
-import { CodedError, errorMessage, hasCode } from "../../../../platform/errors.js";
+import { errorMessage, hasCode } from "../../../../platform/errors.js";
 import { exists } from "../../../../platform/exists.js";
 import { Mutex } from "../../../../platform/mutex.js";
 import { withTimeout } from "../../../../platform/polling.js";
@@ -22,7 +23,7 @@ import { historyAt } from "../../../../postgres/data_directory/history_file.js";
 import { killPrivateServer } from "../../../../postgres/private_server/launch.js";
 import type { PrivateServer } from "../../../../postgres/private_server/private_server.js";
 import { checkFreeSpace, whileSpaceRemains } from "../../../../sidecar/node/free_space.js";
-import { codeOf, Job, type JobRegistry } from "../../../../sidecar/node/jobs.js";
+import { Job, type JobRegistry } from "../../../../sidecar/node/jobs.js";
 import { type CopyMarker, CopyStore, copyDirOf, positionOf } from "./copy_marker.js";
 import { inspectCopy } from "./inspect_copy.js";
 import type { RestoreSource } from "./plan.js";
@@ -202,7 +203,7 @@ export class RestoredCopy {
 
   /** The next sidecar resumes a preparation. */
   async close(): Promise<void> {
-    this.closed.abort(new CodedError("sidecar_stopping", "the sidecar is shutting down"));
+    this.closed.abort(new Failure("sidecar_stopping", "the sidecar is shutting down"));
     const ended = Promise.all([this.killServer(), this.mutex.idle(), this.preparation?.job?.ended]);
     await withTimeout(ended, CLOSE_MS, () => undefined);
   }
@@ -255,7 +256,7 @@ export class RestoredCopy {
 
   private checkNotTaken(): void {
     if (this.isTaken)
-      throw new CodedError("restored_copy_in_use", "the restored copy is being committed", {
+      throw new Failure("restored_copy_in_use", "the restored copy is being committed", {
         hint: "run quorate status",
       });
   }
@@ -264,14 +265,14 @@ export class RestoredCopy {
     const { binaries, dataDir } = this.options;
     this.checkNotTaken();
     if (this.preparation?.error === null)
-      throw new CodedError(
+      throw new Failure(
         "restore_running",
         `a restore to ${describeTarget(this.preparation.plan.request.target)} is running`,
         { hint: "wait for it, or run quorate restore --discard" },
       );
     this.options.source(plan.source);
     if (plan.major !== null && plan.major !== binaries.major)
-      throw new CodedError(
+      throw new Failure(
         "major_version_mismatch",
         `the backup is from PostgreSQL ${plan.major}, but ${binaries.binDir} contains PostgreSQL ` +
           `${binaries.version}`,
@@ -337,7 +338,7 @@ export class RestoredCopy {
     } catch (cause) {
       message += ` The incomplete copy could not be removed: ${errorMessage(cause)}`;
     }
-    preparation.error = { code: codeOf(error, "restore_failed"), message };
+    preparation.error = { code: errorCodeOf(error, "restore_failed"), message };
     this.options.logger.warn(
       { mark: "restore_failed", id: preparation.plan.id, code: preparation.error.code },
       message,
@@ -377,8 +378,8 @@ export class RestoredCopy {
   }
 }
 
-function notReadable(): CodedError {
-  return new CodedError(
+function notReadable(): Failure {
+  return new Failure(
     "restored_copy_not_readable",
     "could not connect to the restored copy: hot standby cannot begin while a transaction with more than 64 " +
       "subtransactions is open, and no superuser of the sidecar can log in during a lockout. The copy can still be committed",
@@ -386,8 +387,8 @@ function notReadable(): CodedError {
   );
 }
 
-function notReady(): CodedError {
-  return new CodedError(
+function notReady(): Failure {
+  return new Failure(
     "restored_copy_not_ready",
     "this node has no complete restored copy, or another one than was requested",
     { hint: "run quorate restore --status" },

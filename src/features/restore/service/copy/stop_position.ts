@@ -1,8 +1,8 @@
 /** PostgreSQL does not store where it stopped at a recovery target. This finds that record, and the commits around it. */
 
+import { Failure } from "../../../../core/failure.js";
 import { formatLsn, type Lsn, maxLsn } from "../../../../core/wal/lsn.js";
 import type { CommitJson, Reached } from "../../../../json_output/restored_copy.js";
-import { CodedError } from "../../../../platform/errors.js";
 import { formatMicros } from "../../../../platform/format.js";
 import type { ControlData } from "../../../../postgres/data_directory/control_data.js";
 import { historyAt } from "../../../../postgres/data_directory/history_file.js";
@@ -33,7 +33,7 @@ export async function findReached(wal: WalSource, control: Replayed, stop: StopP
   };
   const { found, endedAt } = await scanWal(wal, from, isStop);
   if (found === null)
-    throw new CodedError("target_not_reached", `could not find the recovery target in the WAL before ${endedAt}`);
+    throw new Failure("target_not_reached", `could not find the recovery target in the WAL before ${endedAt}`);
   const lsn = stop.kind === "lsn" && stop.inclusive ? found.end : endBefore(found.start, BigInt(wal.segmentBytes));
   return {
     timeline: Number(historyAt(wal.history, lsn - 1n).timeline),

@@ -1,9 +1,10 @@
 /** Runs pg_upgrade on a copy of the catalogs, and packs the result. It only reads the node's data directory. */
+
 import { mkdir, mkdtemp, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { escapeIdentifier } from "pg";
+import { Failure } from "../../../../core/failure.js";
 import { checkDiskSpace, KEEP_FREE_BYTES } from "../../../../platform/disk_space.js";
-import { CodedError } from "../../../../platform/errors.js";
 import { MB } from "../../../../platform/format.js";
 import type { Binaries } from "../../../../postgres/binaries/binaries.js";
 import { readControlData } from "../../../../postgres/data_directory/control_data.js";
@@ -69,7 +70,7 @@ async function databasesToUnversion({ binDir, version }: Binaries, { databases }
   if (versioned.length === 0 || (await readFile(join(binDir, "postgres"))).includes("pg_attver")) return [];
   const storing = versioned.find(({ stores_versioned_rows }) => stores_versioned_rows);
   if (storing === undefined) return versioned.map(({ name }) => name);
-  throw new CodedError(
+  throw new Failure(
     "target_release_too_old",
     `database ${JSON.stringify(storing.name)} stores composite values with column versions, which PostgreSQL ` +
       `${version} does not support`,

@@ -1,6 +1,6 @@
 /** The proof that two data directories have the same contents. Equal file sizes prove nothing. */
+import { Failure } from "../../../../core/failure.js";
 import { formatPosition, type Position } from "../../../../core/wal/position.js";
-import { CodedError } from "../../../../platform/errors.js";
 import { type ControlData, readControlData } from "../../../../postgres/data_directory/control_data.js";
 
 /** The fields of pg_control that describe the pages and the WAL. */
@@ -27,7 +27,7 @@ export async function requireShutDownAt(dataDir: string, checkpoint: Position): 
   const isShutDown = state === "shut down" || state === "shut down in recovery";
   if (isShutDown && timeline === checkpoint.timeline && lsn === checkpoint.lsn && minRecoveryTimeline <= timeline)
     return control;
-  throw new CodedError(
+  throw new Failure(
     "checkpoint_differs",
     `${dataDir} is "${state}" at checkpoint ${formatPosition({ timeline, lsn })}, but must be shut down at ` +
       formatPosition(checkpoint),

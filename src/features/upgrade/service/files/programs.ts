@@ -1,8 +1,9 @@
 /** Runs PostgreSQL's programs on temporary directories. */
+
 import { readFile, writeFile } from "node:fs/promises";
 import { availableParallelism } from "node:os";
 import { dirname, join } from "node:path";
-import { CodedError } from "../../../../platform/errors.js";
+import { Failure } from "../../../../core/failure.js";
 import { postgresEnvironment } from "../../../../platform/process/child_environment.js";
 import { runProgram } from "../../../../platform/process/run_program.js";
 import { redactText } from "../../../../platform/telemetry/redact.js";
@@ -97,7 +98,7 @@ export async function runPgUpgrade({ old, next, installUser, socketDir }: PgUpgr
   const { failure, stdout, stderr } = await run(next, "pg_upgrade", args, signal, { variables });
   if (failure === null) return readWarnings(stdout, next.dir);
   const detail = await explainFailure(stdout + stderr, next.dir);
-  throw new CodedError("pg_upgrade_failed", `pg_upgrade failed on a copy of the catalogs:\n${detail}`);
+  throw new Failure("pg_upgrade_failed", `pg_upgrade failed on a copy of the catalogs:\n${detail}`);
 }
 
 /** A check prints its title and status, and then any text. The file that it names is replaced by the contents. */

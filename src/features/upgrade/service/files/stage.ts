@@ -1,9 +1,11 @@
 /** Builds a node's data directory of the new version, from the bundle and its own relation files. No old file changes. */
+
 import { chmod, copyFile, link, lstat, mkdir, readdir, readlink, stat, symlink, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { Failure } from "../../../../core/failure.js";
 import { checkDiskSpace, KEEP_FREE_BYTES } from "../../../../platform/disk_space.js";
 import { syncDirectory } from "../../../../platform/durable_files.js";
-import { CodedError, hasCode } from "../../../../platform/errors.js";
+import { hasCode } from "../../../../platform/errors.js";
 import { ifExists } from "../../../../platform/exists.js";
 import { listExternalDirs } from "../../../../postgres/data_directory/external_dirs.js";
 import { UPGRADE_SUBDIR } from "../../../../postgres/data_replacement/part_exchange.js";
@@ -32,7 +34,7 @@ export async function stageDirectory(staging: Staging): Promise<void> {
   const fileMode = mode & 0o640;
   const prepare = async (manifest: BundleManifest) => {
     if (manifest.checkpoint !== checkpoint)
-      throw new CodedError("checkpoint_differs", `the bundle is for ${manifest.checkpoint}, not for ${checkpoint}`);
+      throw new Failure("checkpoint_differs", `the bundle is for ${manifest.checkpoint}, not for ${checkpoint}`);
     await createDirectories(dataDir, manifest, mode);
   };
   const { directories, files, links } = await unpackBundle(bundle, { root: staged, fileMode, prepare, signal });
@@ -76,7 +78,7 @@ async function linkRelations({ dataDir, major, signal }: Staging, targets: Reado
   const { staged } = scratchPaths(dataDir);
   const files = new Set((await listTree(dataDir, major)).files);
   for (const relation of targets.keys())
-    if (!files.has(relation)) throw new CodedError("relation_missing", `${join(dataDir, relation)} is missing`);
+    if (!files.has(relation)) throw new Failure("relation_missing", `${join(dataDir, relation)} is missing`);
   await forEachFile(files, signal, async (path) => {
     const { relation, suffix } = parseRelationFile(path);
     const target = targets.get(relation);

@@ -1,9 +1,11 @@
 /** The checks of a data node that need no catalogs of the new version. */
+
 import { constants } from "node:fs";
 import { access, lstat, readdir, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { hasCommitGuard, type NodeConfig } from "../../../../config/cluster_config.js";
-import { CodedError, errorMessage } from "../../../../platform/errors.js";
+import { Failure } from "../../../../core/failure.js";
+import { errorMessage } from "../../../../platform/errors.js";
 import { exists, ifExists } from "../../../../platform/exists.js";
 import { checkHost } from "../../../../postgres/backup_repository/host_check.js";
 import { type Binaries, findBinaries, InvalidBinDir, isExecutable } from "../../../../postgres/binaries/binaries.js";
@@ -32,12 +34,12 @@ export async function findTargetBinaries({ postgres }: NodeConfig, start: SafeSt
   const sources = ["distribution", "path"] as const;
   const binaries = await findBinaries({ configured, user: start.user, major, sources }).catch((cause: unknown) => {
     const detail = cause instanceof InvalidBinDir ? `: ${cause.detail}` : "";
-    throw new CodedError("postgres_not_installed", `could not find PostgreSQL ${major}${detail}`, { hint, cause });
+    throw new Failure("postgres_not_installed", `could not find PostgreSQL ${major}${detail}`, { hint, cause });
   });
   const old = OLD_PROGRAMS.map((name) => join(start.binaries.binDir, name));
   for (const path of [...old, ...NEW_PROGRAMS.map((name) => join(binaries.binDir, name))])
     if (!(await isExecutable(path)))
-      throw new CodedError("postgres_not_installed", `could not find ${path}`, {
+      throw new Failure("postgres_not_installed", `could not find ${path}`, {
         hint: "install all programs of PostgreSQL",
       });
   return binaries;
@@ -53,19 +55,19 @@ export async function checkUpgradeHost(
   for (const repository of [start.repository, start.second]) {
     const host = { user: start.user, major: binaries.major, access: "write" } as const;
     const [problem] = repository === undefined ? [] : await checkHost(repository.config, host);
-    if (problem !== undefined) throw new CodedError(problem.code, problem.reason, { hint: problem.hint });
+    if (problem !== undefined) throw new Failure(problem.code, problem.reason, { hint: problem.hint });
   }
   if (!hasCommitGuard(node)) return;
   // The result is stored, so the first start of the new version does not wait for this test.
   const verdict = await new ModuleVerifier(signal).verify({ ...start, binaries });
   if (typeof verdict === "string") return;
-  throw new CodedError(verdict.code, verdict.text, { hint: `${verdict.next}, or set postgres.commit_guard: false` });
+  throw new Failure(verdict.code, verdict.text, { hint: `${verdict.next}, or set postgres.commit_guard: false` });
 }
 
 /** The swap follows the decision, so whatever could prevent it must be found here. */
 export async function checkLayout(dataDir: string): Promise<void> {
   const refuse = (reason: string, hint = "use quorate migrate") => {
-    throw new CodedError("layout_unsupported", reason, { hint });
+    throw new Failure("layout_unsupported", reason, { hint });
   };
   if (await isMountPoint(dataDir)) refuse(`${dataDir} is a mount point`, "mount the disk on the parent directory");
   await access(dirname(dataDir), constants.W_OK).catch((error: unknown) =>

@@ -2,8 +2,8 @@
  * Finds the objects and stored settings that PostgreSQL 19 rejects. pg_upgrade stops at the first kind, names no remedy
  * for a setting, and does not see those of ALTER ROLE ALL.
  */
+import { Failure } from "../../../../core/failure.js";
 import { commaSeparated, identifier, psqlCommand, type Sql, sql } from "../../../../core/sql_hint.js";
-import { CodedError } from "../../../../platform/errors.js";
 import type { Instance } from "../../../../postgres/server/instance.js";
 import type { SqlRunner } from "../../../../postgres/session/runner.js";
 import { printable } from "../files/programs.js";
@@ -71,14 +71,10 @@ export async function requireCompatible(live: Instance, to: number): Promise<voi
   if (findings.length === 0) return;
   const omitted = findings.length > LISTED_MAX ? [`${findings.length - LISTED_MAX} more are not listed.`] : [];
   const lines = [...findings.slice(0, LISTED_MAX), ...omitted].map((line) => `\n  ${printable(line)}`);
-  throw new CodedError(
-    "objects_incompatible",
-    `PostgreSQL ${to} rejects these objects and settings:${lines.join("")}`,
-    {
-      hint: "correct each of them, then repeat the command",
-      hintOnOwnLine: true,
-    },
-  );
+  throw new Failure("objects_incompatible", `PostgreSQL ${to} rejects these objects and settings:${lines.join("")}`, {
+    hint: "correct each of them, then repeat the command",
+    layout: "own_line",
+  });
 }
 
 async function findInCluster(session: SqlRunner): Promise<string[]> {

@@ -2,9 +2,11 @@
  * Checks the files of the installation that catalogs and stored settings name, and that pg_upgrade does not check on every
  * node. The list is in design/upgrade.md#files-of-the-installation
  */
+
 import { escapeLiteral } from "pg";
+import { Failure } from "../../../../core/failure.js";
 import { identifier, psqlCommand, sql } from "../../../../core/sql_hint.js";
-import { CodedError, errorMessage, hasCode } from "../../../../platform/errors.js";
+import { errorMessage, hasCode } from "../../../../platform/errors.js";
 import type { Instance } from "../../../../postgres/server/instance.js";
 import { libraryExists } from "../../../../postgres/server/library_path.js";
 import { oneRow, type SqlRunner } from "../../../../postgres/session/runner.js";
@@ -30,12 +32,12 @@ export async function tryDatabaseFiles(session: SqlRunner, database: string): Pr
   for (const { probin } of await session.query<{ probin: string }>(LIBRARIES))
     await session.query(`load ${escapeLiteral(probin)}`).catch((cause: unknown) => {
       const hint = "install the extension for the new version";
-      throw new CodedError("library_missing", `database ${database} needs a library: ${errorMessage(cause)}`, { hint });
+      throw new Failure("library_missing", `database ${database} needs a library: ${errorMessage(cause)}`, { hint });
     });
   for (const { oid } of await session.query<{ oid: number }>(DICTIONARIES))
     await session.query(USE_DICTIONARY, [oid]).catch((cause: unknown) => {
       if (hasCode(cause, INTERNAL_ERROR)) return;
-      throw new CodedError(
+      throw new Failure(
         "dictionary_missing",
         `could not use a text search dictionary of database ${database}: ${errorMessage(cause)}`,
         { hint: "copy its files to the directory tsearch_data of the new version" },
@@ -43,7 +45,7 @@ export async function tryDatabaseFiles(session: SqlRunner, database: string): Pr
     });
   for (const { name, value } of await session.query<{ name: string; value: string }>(TIME_ZONES))
     await session.query("select set_config($1, $2, true)", [name, value]).catch((cause: unknown) => {
-      throw new CodedError(
+      throw new Failure(
         "setting_refused",
         `could not apply a setting of a role, database or function in database ${database}: ${errorMessage(cause)}`,
         { hint: "install that time zone file for the new version, or change the setting" },
@@ -110,11 +112,11 @@ function permittedLibraries({ name, value }: PreloadRow): readonly string[] {
     .filter((each) => /^\$libdir\/plugins\/[^/]+$/.test(each));
 }
 
-function preloadFailed({ name, role, database }: PreloadRow, cause: unknown): CodedError {
+function preloadFailed({ name, role, database }: PreloadRow, cause: unknown): Failure {
   const owner = [role && `role ${JSON.stringify(role)}`, database && `database ${JSON.stringify(database)}`];
   const scope = database === null ? sql`` : sql` IN DATABASE ${identifier(database)}`;
   const reset = sql`ALTER ROLE ${role === null ? sql`ALL` : identifier(role)}${scope} RESET ${identifier(name)}`;
-  return new CodedError(
+  return new Failure(
     "library_missing",
     `could not load ${name} of ${owner.filter(Boolean).join(" in ") || "all roles"}, so logins would fail: ${errorMessage(cause)}`,
     { hint: `install the library for the new version, or run ${psqlCommand({}, reset)} and retry` },

@@ -1,7 +1,8 @@
 /** Tries the rehearsed catalogs with this host's settings, libraries and collations. */
+
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { CodedError } from "../../../../platform/errors.js";
+import { Failure } from "../../../../core/failure.js";
 import { deadlineAfter, pollUntil } from "../../../../platform/polling.js";
 import type { Binaries } from "../../../../postgres/binaries/binaries.js";
 import { PID_FILE, readPostmasterPid } from "../../../../postgres/data_directory/postmaster_pid.js";
@@ -69,7 +70,7 @@ async function trySettings(start: SafeStartOptions): Promise<void> {
   const refusals = await validateConfiguration(start);
   if (refusals.length === 0) return;
   const reasons = refusals.map(({ key, detail, text }) => `${["postgres", ...key].join(".")}: ${detail ?? text}`);
-  throw new CodedError(
+  throw new Failure(
     "setting_refused",
     `PostgreSQL ${start.binaries.major} rejects the configuration: ${reasons.join("; ")}`,
     { hint: "install what is missing, or remove these settings" },
@@ -95,7 +96,7 @@ async function startTrialServer(
   const isOver = async () => child.exitStatus() !== null || (await readPostmasterPid(staged))?.status === "ready";
   await pollUntil(deadlineAfter(Number.POSITIVE_INFINITY), POLL_MS, isOver, signal);
   if (child.exitStatus() !== null)
-    throw new CodedError(
+    throw new Failure(
       "would_not_start",
       `could not start PostgreSQL ${binaries.version}: ${await readStartErrors(staged, logFile, 0)}`,
     );
@@ -108,7 +109,7 @@ async function compareCollations(session: SqlRunner, database: string, before: r
   for (const { name, version } of await session.query<CollationVersion>(COLLATION_VERSIONS)) {
     const old = before.find((each) => each.name === name)?.version ?? null;
     if (old !== null && old !== version)
-      throw new CodedError(
+      throw new Failure(
         "collation_mismatch",
         `collation ${JSON.stringify(name)} of database ${database} would change from version ${old} to ${version}, ` +
           "which can corrupt indexes",

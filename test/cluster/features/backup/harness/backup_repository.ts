@@ -1,13 +1,15 @@
 /** A backup repository for a test cluster, in a directory, on an S3 server, or behind shell commands. */
+
 import { existsSync } from "node:fs";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { TestOptions } from "vitest";
 import { parseDocument } from "yaml";
 import { loadConfig } from "../../../../../src/config/load.js";
+import { hasPublicCode } from "../../../../../src/core/failure.js";
 import { chooseOsUser, chownToUser } from "../../../../../src/platform/process/os_user.js";
 import { checkBackrest } from "../../../../../src/postgres/backup_repository/pgbackrest/cli.js";
-import { type Repository, RepositoryError } from "../../../../../src/postgres/backup_repository/repository.js";
+import type { Repository } from "../../../../../src/postgres/backup_repository/repository.js";
 import { makePrivateDirectory } from "../../../../../src/postgres/backup_repository/tool_files.js";
 import type { Binaries } from "../../../../../src/postgres/binaries/binaries.js";
 import { repositoriesOf } from "../../../../../src/sidecar/node/repositories.js";
@@ -27,7 +29,7 @@ export async function needsRepository(kind: RepositoryKind, binaries?: Binaries)
   const refusal = await checkBackrest(major, await chooseOsUser({}), AbortSignal.timeout(HEAL_MS)).then(
     () => null,
     (error: unknown) => {
-      if (!(error instanceof RepositoryError)) throw error;
+      if (!hasPublicCode(error)) throw error;
       return error.code;
     },
   );

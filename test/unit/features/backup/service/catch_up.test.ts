@@ -3,8 +3,8 @@ import { existsSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { Failure } from "../../../../../src/core/failure.js";
 import { ArchiveCatchUp, type Side } from "../../../../../src/features/backup/service/catch_up.js";
-import { CodedError } from "../../../../../src/platform/errors.js";
 import { chooseOsUser } from "../../../../../src/platform/process/os_user.js";
 import { suspensionPath } from "../../../../../src/postgres/backup_repository/dual_archiver.js";
 import { fetchSegment } from "../../../../../src/postgres/clone/archived_wal.js";
@@ -38,7 +38,7 @@ test.for([
   ["segment_rejected", true],
 ] as const)("with the fault %s, the repository stays suspended: %s", async ([fault, staysSuspended]) => {
   vi.mocked(fetchSegment).mockImplementation(async (_, lsn) => {
-    if (fault === "segment_damaged" && lsn === 2n ** 20n) throw new CodedError("wal_fetch_failed", fault);
+    if (fault === "segment_damaged" && lsn === 2n ** 20n) throw new Failure("wal_fetch_failed", fault);
     return Buffer.alloc(1);
   });
   vi.mocked(archiveContent).mockImplementation(async (_, name) => {

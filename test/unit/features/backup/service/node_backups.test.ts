@@ -1,12 +1,12 @@
 import { setImmediate as turn } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
+import { Failure } from "../../../../../src/core/failure.js";
 import type { Problem } from "../../../../../src/core/messages/postgres_facts.js";
 import { BackupLock } from "../../../../../src/features/backup/service/backup_lock.js";
 import type { Archiving } from "../../../../../src/features/backup/service/leadership.js";
 import { NodeBackups, type NodeBackupsOptions } from "../../../../../src/features/backup/service/node_backups.js";
 import { backupStatusShape, type BackupRequest as Request } from "../../../../../src/json_output/backup.js";
 import { Duties } from "../../../../../src/platform/duties.js";
-import { CodedError } from "../../../../../src/platform/errors.js";
 import { isRemovedInRepository, removalAnnotations } from "../../../../../src/postgres/backup_repository/forks.js";
 import type {
   BackupRequest,
@@ -500,7 +500,7 @@ describe("a verification", () => {
     expect(await node.handle({ ...VERIFY, label: "incremental-2-1001" })).toMatchObject({
       code: "backup_not_in_history",
     });
-    checkSpace.mockRejectedValueOnce(new CodedError("disk_full", "full"));
+    checkSpace.mockRejectedValueOnce(new Failure("disk_full", "full"));
     expect(await node.handle(VERIFY)).toMatchObject({ code: "disk_full" });
     expect(await node.handle(VERIFY)).toMatchObject({ kind: "job" });
     expect(await node.handle({ ...VERIFY, id: "w" })).toMatchObject({ code: "verification_running" });
@@ -522,7 +522,7 @@ describe("a scheduled verification", () => {
   function cluster(run: Run = async () => undefined, backups = [FULL]) {
     const state = { runs: [] as string[], hasSpace: true, obstacle: null as string | null, isOtherTesting: false };
     const checkSpace = async () => {
-      if (!state.hasSpace) throw new CodedError("disk_full", "full");
+      if (!state.hasSpace) throw new Failure("disk_full", "full");
     };
     const follower = (self: string) => {
       const counted: Run = (verification) => {

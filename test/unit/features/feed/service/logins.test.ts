@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
 import { openSession } from "../../../../../src/postgres/session/logical_session.js";
-import { ScramRequired } from "../../../../../src/postgres/session/scram_client.js";
 import { errorResponse, PASSWORD_REQUESTS, recordingServer } from "../../../../support/recording_server.js";
 
 const LOGINS = [
@@ -16,7 +15,9 @@ test.each(Object.entries(PASSWORD_REQUESTS))(
   "a stored password is never sent to a server that requests %s",
   async (_what, message) => {
     const { port, received } = await recordingServer(() => message);
-    await expect(openSession(addressOf(port), "slot", "sql")).rejects.toThrow(ScramRequired);
+    await expect(openSession(addressOf(port), "slot", "sql")).rejects.toThrow(
+      expect.objectContaining({ code: "SCRAM_REQUIRED" }),
+    );
     expect(received()).toContain("quorate_feed");
     expect(received()).not.toMatch(/sesame|open|md5/);
   },

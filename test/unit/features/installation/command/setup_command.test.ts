@@ -6,11 +6,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { loadConfig } from "../../../../../src/config/load.js";
+import { Failure } from "../../../../../src/core/failure.js";
 import type { SetupHost } from "../../../../../src/features/installation/command/host.js";
 import { registerSetup } from "../../../../../src/features/installation/command.js";
 import { setupShape } from "../../../../../src/features/installation/schema.js";
 import { freePorts } from "../../../../../src/local_cluster/free_ports.js";
-import { CodedError } from "../../../../../src/platform/errors.js";
 import { NEEDS_ROOT } from "../../../../support/runner/skip.js";
 import { tempDir } from "../../../../support/temp_dir.js";
 import { cli, errorCode } from "../../../cli/cli_run.js";
@@ -78,7 +78,7 @@ async function start(id = "n1") {
   return { bundle, etc, host, ports, replies, changes, setup, expectRefusal, runDebianCluster };
 }
 
-const NO_POSTGRES = { findPostgres: () => Promise.reject(new CodedError("postgres_not_installed", "none")) };
+const NO_POSTGRES = { findPostgres: () => Promise.reject(new Failure("postgres_not_installed", "none")) };
 
 describe("quorate setup", () => {
   test("installs the files with their modes, keeps the environment file's lines, and can be repeated", async () => {

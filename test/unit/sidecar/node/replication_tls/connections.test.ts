@@ -8,7 +8,6 @@ import type { TlsMaterial } from "../../../../../src/platform/tls/material.js";
 import { replicationClient } from "../../../../../src/postgres/replication/connection.js";
 import { connectRemote } from "../../../../../src/postgres/session/connect_remote.js";
 import type { TlsRequirement } from "../../../../../src/postgres/session/replication_tls.js";
-import { ScramRequired } from "../../../../../src/postgres/session/scram_client.js";
 import { EXPIRY_MARGIN_MS, probeTls } from "../../../../../src/sidecar/node/replication_tls/probe.js";
 import { frame } from "../../../../../src/witness/frames.js";
 import type { WalStore } from "../../../../../src/witness/wal_store.js";
@@ -100,7 +99,7 @@ test.for([
   ["offers no channel binding", frame("R", Buffer.from("\0\0\0\x0aSCRAM-SHA-256\0\0"))],
 ] as const)("a client refuses a server that %s", async ([, response]) => {
   const port = await foreignServer((socket) => socket.once("data", () => socket.write(response)));
-  await expect(logIn(port, BINDING)).rejects.toBeInstanceOf(ScramRequired);
+  await expect(logIn(port, BINDING)).rejects.toMatchObject({ code: "SCRAM_REQUIRED" });
 });
 
 test("a witness closes a connection that sends data before the handshake", async () => {
