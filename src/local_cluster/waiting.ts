@@ -1,6 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { Failure } from "../core/failure.js";
-import { deadlineAfter } from "../platform/polling.js";
+import { deadlineAfter, poll } from "../platform/polling.js";
 
 export interface WaitOptions {
   /**
@@ -22,17 +22,14 @@ export async function until<T>(
   probe: () => T | null | undefined | Promise<T | null | undefined>,
   wait: WaitOptions,
 ): Promise<T> {
-  const deadline = deadlineAfter(wait.deadlineMs);
-  for (;;) {
+  const check = async () => {
     wait.signal.throwIfAborted();
-    const result = await probe();
-    if (result !== null && result !== undefined) return result;
-    if (deadline.hasPassed()) {
-      const what = typeof wait.what === "string" ? wait.what : wait.what();
-      throw new Failure("demo_failed", `timed out after ${Math.round(wait.deadlineMs / 1000)} s waiting for ${what}`);
-    }
-    await delay(wait.everyMs ?? POLL_INTERVAL_MS, undefined, { signal: wait.signal });
-  }
+    return (await probe()) ?? undefined;
+  };
+  const result = await poll<T>(deadlineAfter(wait.deadlineMs), wait.everyMs ?? POLL_INTERVAL_MS, check, wait.signal);
+  if (result !== undefined) return result;
+  const what = typeof wait.what === "string" ? wait.what : wait.what();
+  throw new Failure("demo_failed", `timed out after ${Math.round(wait.deadlineMs / 1000)} s waiting for ${what}`);
 }
 
 /** Rejects when the signal aborts. */

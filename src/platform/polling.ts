@@ -14,32 +14,43 @@ export function deadlineAfter(ms: number): Deadline {
 }
 
 /**
- * Calls `check` at once, then `intervalMs` after each call, until it returns a value. The last call ends after the
+ * Calls `read` at once, then `intervalMs` after each call, until its value is final. The last call ends after the
  * deadline.
  * @param signal rejects the wait between two calls.
- * @returns undefined if the deadline passed first.
+ * @returns the last value, which is not final if the deadline passed first.
  */
-export async function poll<T>(
+export async function pollValue<T>(
+  deadline: Deadline,
+  intervalMs: number,
+  read: () => T | Promise<T>,
+  isFinal: (value: T) => boolean,
+  signal?: AbortSignal,
+): Promise<T> {
+  for (;;) {
+    const value = await read();
+    if (isFinal(value) || deadline.hasPassed()) return value;
+    await sleep(intervalMs, undefined, { signal });
+  }
+}
+
+/** Polls until `check` returns a value. @returns undefined if the deadline passed first. */
+export function poll<T>(
   deadline: Deadline,
   intervalMs: number,
   check: () => T | undefined | Promise<T | undefined>,
   signal?: AbortSignal,
 ): Promise<T | undefined> {
-  for (;;) {
-    const result = await check();
-    if (result !== undefined || deadline.hasPassed()) return result;
-    await sleep(intervalMs, undefined, { signal });
-  }
+  return pollValue(deadline, intervalMs, check, (result) => result !== undefined, signal);
 }
 
 /** `poll` for a condition. @returns false if the deadline passed first. */
-export async function pollUntil(
+export function pollUntil(
   deadline: Deadline,
   intervalMs: number,
   condition: () => boolean | Promise<boolean>,
   signal?: AbortSignal,
 ): Promise<boolean> {
-  return (await poll(deadline, intervalMs, async () => (await condition()) || undefined, signal)) ?? false;
+  return pollValue(deadline, intervalMs, condition, Boolean, signal);
 }
 
 /**

@@ -1,6 +1,5 @@
 /** Requests a switchover or a failover, and waits for its outcome. */
 
-import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import type { HandoverResult } from "../../core/messages/admin_requests.js";
 import type { LeaderTransfer } from "../../core/state/operations.js";
@@ -8,7 +7,7 @@ import { timingsFrom } from "../../core/timings.js";
 import { ADMIN_CALLS, type AdminRequestReply, sendAdminRequest } from "../../grpc/admin_request_client.js";
 import type { HandoverJson } from "../../json_output/operation_schemas.js";
 import type { StatusJson } from "../../json_output/schemas.js";
-import { deadlineAfter } from "../../platform/polling.js";
+import { deadlineAfter, pollValue } from "../../platform/polling.js";
 import type { TlsMaterial } from "../../platform/tls/material.js";
 import { memberRegion } from "../analysis/home_region.js";
 import { takeoverConsequence } from "../analysis/takeover_summary.js";
@@ -48,12 +47,9 @@ export interface LeaderChange {
  * @returns what is still in progress, or null if nothing is.
  */
 export async function waitUntilSettled(change: LeaderChange, timeoutMs = SETTLE_TIMEOUT_MS): Promise<string | null> {
-  const deadline = deadlineAfter(timeoutMs);
-  for (;;) {
-    const pending = describeUnsettled(change, mostCurrentStatus(await fetchAllStatuses(change.config, change.tls)));
-    if (pending === null || deadline.hasPassed()) return pending;
-    await sleep(POLL_INTERVAL_MS);
-  }
+  const read = async () =>
+    describeUnsettled(change, mostCurrentStatus(await fetchAllStatuses(change.config, change.tls)));
+  return pollValue(deadlineAfter(timeoutMs), POLL_INTERVAL_MS, read, (pending) => pending === null);
 }
 
 export function describeUnsettled(
@@ -235,21 +231,19 @@ export async function outcomeFromStatus(
   recipient: string,
   reply: AdminRequestReply<never> & { ok: false },
 ): Promise<Outcome> {
-  const deadline = deadlineAfter(LEADER_TIMEOUT_MS);
-  let observed: StatusJson | null = null;
-  for (;;) {
+  const observe = async () => {
     const responses = await Promise.all(
       config.nodes.map((node) =>
         fetchNodeStatus(config, node, tls, undefined, node.id === recipient ? SUSPECT_STATUS_MS : undefined),
       ),
     );
-    observed = mostCurrentStatus(responses);
+    const status = mostCurrentStatus(responses);
     // The other nodes keep reporting a failed leader until their own timeout expires.
-    if (observed?.leader === recipient && !responses.some(({ id, status }) => id === recipient && status !== null))
-      observed = null;
-    if ((observed?.leader != null && observed.established) || deadline.hasPassed()) break;
-    await sleep(LEADER_POLL_INTERVAL_MS);
-  }
+    const responds = responses.some((each) => each.id === recipient && each.status !== null);
+    return status?.leader === recipient && !responds ? null : status;
+  };
+  const hasLeader = (status: StatusJson | null) => status?.leader != null && status.established;
+  const observed = await pollValue(deadlineAfter(LEADER_TIMEOUT_MS), LEADER_POLL_INTERVAL_MS, observe, hasLeader);
   const reason = `${recipient} did not report the outcome: ${reply.reason}`;
   const known =
     observed?.established === true ? { leader: observed.leader, term: observed.term } : { leader: null, term: null };

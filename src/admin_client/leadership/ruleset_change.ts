@@ -6,7 +6,7 @@ import type { ChangeResult, RulesetChangePlan } from "../../core/messages/admin_
 import type { AdminRequestReply, AdminRequestTarget } from "../../grpc/admin_request_client.js";
 import type { MembershipJson } from "../../json_output/membership.js";
 import type { StatusJson } from "../../json_output/schemas.js";
-import { deadlineAfter } from "../../platform/polling.js";
+import { deadlineAfter, poll } from "../../platform/polling.js";
 import { unavailableMembers } from "../analysis/pending_settings.js";
 import { joinProgress } from "../analysis/rejoin_progress.js";
 import { describeUnsupervised } from "../analysis/unsupervised.js";
@@ -75,28 +75,25 @@ export async function findLeader(
   { config, tls }: Cluster,
   purpose = "change the members or the policy",
 ): Promise<{ leader: NodeConfig; status: StatusJson }> {
-  const deadline = deadlineAfter(LEADER_TIMEOUT_MS);
-  for (;;) {
+  const status = await poll(deadlineAfter(LEADER_TIMEOUT_MS), POLL_INTERVAL_MS, async () => {
     const responses = await fetchAllStatuses(config, tls);
     const observed = mostCurrentStatus(responses);
     if (observed === null) throw noSidecarAnswered(responses);
-    if (observed.leader !== null && observed.established) {
-      const leaderNode = config.nodes.find(({ id }) => id === observed.leader);
-      if (leaderNode !== undefined) return { leader: leaderNode, status: observed };
-      throw new CommandFailed(
-        EXIT.failed,
-        "leader_not_in_config",
-        `leader ${observed.leader} is not listed in ${config.file}. Hint: add it to the file.`,
-      );
-    }
-    if (deadline.hasPassed())
-      throw new CommandFailed(
-        EXIT.refused,
-        "no_leader",
-        `cannot ${purpose}: there is no leader. Hint: run quorate explain to see why.`,
-      );
-    await sleep(POLL_INTERVAL_MS);
-  }
+    return observed.leader !== null && observed.established ? observed : undefined;
+  });
+  if (status === undefined)
+    throw new CommandFailed(
+      EXIT.refused,
+      "no_leader",
+      `cannot ${purpose}: there is no leader. Hint: run quorate explain to see why.`,
+    );
+  const leader = config.nodes.find(({ id }) => id === status.leader);
+  if (leader !== undefined) return { leader, status };
+  throw new CommandFailed(
+    EXIT.failed,
+    "leader_not_in_config",
+    `leader ${status.leader} is not listed in ${config.file}. Hint: add it to the file.`,
+  );
 }
 
 /**

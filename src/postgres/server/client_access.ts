@@ -7,7 +7,7 @@ import { readFile } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 import { writeFileDurably } from "../../platform/durable_files.js";
 import { CodedError } from "../../platform/errors.js";
-import { type Deadline, deadlineAfter, pollUntil } from "../../platform/polling.js";
+import { type Deadline, deadlineAfter, pollUntil, pollValue } from "../../platform/polling.js";
 import type { OsUser } from "../../platform/process/os_user.js";
 import type { ProcessId } from "../../platform/process/proc_table.js";
 import { identify, isRunning, signal } from "../../platform/process/proc_table.js";
@@ -226,12 +226,9 @@ function waitForExit(processes: readonly ProcessId[], deadline: Deadline): Promi
 export async function openClientAccess(options: ClientAccessOptions): Promise<void> {
   const deadline = deadlineAfter(options.deadlineMs);
   await applyClientAccess("open", options);
-  for (;;) {
-    const probeResult = await probe(options.target, PROBE_TIMEOUT_MS);
-    if (probeResult.kind === "open") return;
-    if (deadline.hasPassed()) throw notConfirmedError("open", options, probeResult);
-    await delay(PROBE_PAUSE_MS);
-  }
+  const read = () => probe(options.target, PROBE_TIMEOUT_MS);
+  const probeResult = await pollValue(deadline, PROBE_PAUSE_MS, read, ({ kind }) => kind === "open");
+  if (probeResult.kind !== "open") throw notConfirmedError("open", options, probeResult);
 }
 
 async function applyClientAccess(clientAccess: "closed" | "open", options: ClientAccessOptions): Promise<void> {

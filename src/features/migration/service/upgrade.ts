@@ -3,9 +3,8 @@
  * table owners.
  */
 
-import { setTimeout as sleep } from "node:timers/promises";
 import { escapeLiteral } from "pg";
-import { deadlineAfter } from "../../../platform/polling.js";
+import { deadlineAfter, pollUntil } from "../../../platform/polling.js";
 import { conninfoUri, parseConninfo } from "../../../postgres/session/conninfo.js";
 import type { Endpoint } from "../schema.js";
 import { storePassword, USE_PASSWORD_FILE } from "./replication/password_file.js";
@@ -41,13 +40,8 @@ async function hidePassword(target: Endpoint, database: MigratedDatabase): Promi
     const connection = escapeLiteral(conninfoUri({ ...parseConninfo(uri, "lenient"), ...USE_PASSWORD_FILE }));
     await client.query(`alter subscription ${name} connection ${connection}`);
     // The worker restarts, which the command must not report as a failure.
-    const deadline = deadlineAfter(RESTART_MS);
-    while (
-      worker !== null &&
-      !deadline.hasPassed() &&
-      [null, worker].includes(await firstValue(client, WORKER, [name]))
-    )
-      await sleep(POLL_MS);
+    const hasRestarted = async () => ![null, worker].includes(await firstValue(client, WORKER, [name]));
+    if (worker !== null) await pollUntil(deadlineAfter(RESTART_MS), POLL_MS, hasRestarted);
   });
 }
 

@@ -5,7 +5,7 @@
  * global PAUSE or any RESUME. It pauses databases by name, which the agent treats as the administrator's decision.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { deadlineAfter, pollUntil, withTimeout } from "../../../platform/polling.js";
+import { deadlineAfter, pollUntil, pollValue, withTimeout } from "../../../platform/polling.js";
 import { Console, type ConsoleAddress, type Row, tryCommand } from "./console.js";
 import { argumentOf } from "./pause.js";
 
@@ -55,13 +55,11 @@ export async function drainPgBouncer(options: DrainOptions, timings = DRAIN_TIMI
 
 /** @returns the clients that are connected at the end. */
 async function awaitNoClients(console: Console, withinMs: number, beforePoll?: string): Promise<readonly Row[]> {
-  const deadline = deadlineAfter(withinMs);
-  for (;;) {
+  const list = async () => {
     if (beforePoll !== undefined) await console.query(beforePoll);
-    const clients = (await console.query("SHOW CLIENTS")).filter(({ database }) => database !== "pgbouncer");
-    if (clients.length === 0 || deadline.hasPassed()) return clients;
-    await sleep(POLL_MS);
-  }
+    return (await console.query("SHOW CLIENTS")).filter(({ database }) => database !== "pgbouncer");
+  };
+  return pollValue(deadlineAfter(withinMs), POLL_MS, list, (clients) => clients.length === 0);
 }
 
 /**
