@@ -1,8 +1,9 @@
 import { randomBytes } from "node:crypto";
 import { constants } from "node:fs";
-import { open, rename, rm } from "node:fs/promises";
+import { link, open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { Failure } from "../core/failure.js";
+import { errorMessage } from "./errors.js";
 import type { OsUser } from "./process/os_user.js";
 import { encodeVerbatim } from "./user_text.js";
 
@@ -22,10 +23,19 @@ export async function syncFile(path: string): Promise<void> {
   await syncDirectory(dirname(path));
 }
 
+/** Leaves a file to the user of this process. */
+export const OWN_USER = { drop: false, uid: -1, gid: -1 };
+
 export interface DurableFile {
   readonly path: string;
   readonly content: string | Uint8Array;
   readonly user: OsUser | Pick<OsUser, "drop" | "uid" | "gid">;
+  /** The mode to create the file with, which the umask restricts. 0600 by default. */
+  readonly mode?: number;
+  /** Sets exactly `mode`. */
+  readonly ignoresUmask?: boolean;
+  /** Fails if the path exists. */
+  readonly mustBeNew?: boolean;
   /**
    * What survives a power failure. `directory` (default): the new content. `file`: the old or the new content. `none`:
    * possibly no file, which is sufficient for files that every safe start rewrites.
@@ -39,22 +49,26 @@ const NEW_FILE = constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL;
  * Replaces the file atomically: a reader sees the old or the new content, even after a crash. Uses few event loop
  * iterations, because a failover waits for several such writes.
  */
-export async function writeFileDurably({ path, content, user, sync = "directory" }: DurableFile): Promise<void> {
+export async function writeFileDurably(file: DurableFile): Promise<void> {
+  const { path, content, user, mode = 0o600, sync = "directory" } = file;
   const temporary = `${path}.${randomBytes(6).toString("hex")}.tmp`;
   try {
     // With O_SYNC, the content and the ownership are durable when the write returns.
-    const handle = await open(temporary, sync === "none" ? NEW_FILE : NEW_FILE | constants.O_SYNC, 0o600);
+    const handle = await open(temporary, sync === "none" ? NEW_FILE : NEW_FILE | constants.O_SYNC, mode);
     try {
       if (user.drop) await handle.chown(user.uid, user.gid);
+      if (file.ignoresUmask) await handle.chmod(mode);
       await handle.writeFile(typeof content === "string" ? encodeVerbatim(content) : content);
     } catch (error) {
       await handle.close();
       throw error;
     }
-    await Promise.all([rename(temporary, path), handle.close()]);
+    await Promise.all([(file.mustBeNew ? link : rename)(temporary, path), handle.close()]);
+    if (file.mustBeNew) await rm(temporary);
   } catch (cause) {
     await rm(temporary, { force: true });
-    throw new Failure("FILE_NOT_WRITTEN", `could not write file ${path}`, {
+    // The rest of a system error names the temporary file, and so differs in each attempt.
+    throw new Failure("FILE_NOT_WRITTEN", `could not write file ${path}: ${errorMessage(cause).split(", ")[0]}`, {
       hint: "check the free disk space and the owner of the directory",
       cause,
     });

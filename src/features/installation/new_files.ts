@@ -1,14 +1,11 @@
-/** Creates files without replacing any, and removes exactly those again if a later step fails. */
-import { randomBytes } from "node:crypto";
-import { chmod, link, mkdir, open, rename, rm, rmdir, stat, symlink } from "node:fs/promises";
+import { chmod, mkdir, rm, rmdir, stat, symlink } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { AdminContext } from "../../admin_client/context.js";
 import { CommandFailed, EXIT } from "../../admin_client/errors.js";
-import { syncDirectory } from "../../platform/durable_files.js";
-import { errorMessage } from "../../platform/errors.js";
+import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js";
+import { errorMessage, errorParts } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
 import { findUntrustedComponent } from "../../platform/path_safety.js";
-import { encodeVerbatim } from "../../platform/user_text.js";
 
 export class NewFiles {
   /** The created paths, oldest first. */
@@ -27,10 +24,10 @@ export class NewFiles {
     await chmod(path, mode);
   }
 
-  /** The file appears complete or not at all. @throws EEXIST if the path exists. */
+  /** The file appears complete or not at all. @throws if the path exists. */
   async file(path: string, text: string, mode: number, gid?: number): Promise<void> {
-    const owner = gid === undefined ? undefined : { uid: -1, gid };
-    await withTemporaryFile(path, text, mode, (temporary) => link(temporary, path), owner);
+    const user = { drop: gid !== undefined, uid: -1, gid: gid ?? -1 };
+    await writeFileDurably({ path, content: text, user, mode, ignoresUmask: true, mustBeNew: true, sync: "file" });
     await this.record(path, () => rm(path));
   }
 
@@ -66,36 +63,15 @@ export function writeFailed(error: unknown): CommandFailed {
   return new CommandFailed(
     EXIT.failed,
     "write_failed",
-    `could not write the files: ${errorMessage(error)}. Hint: check the permissions and the free disk space.`,
+    `could not write the files: ${errorParts(error).reason}. Hint: check the permissions and the free disk space.`,
   );
 }
 
 /** Replaces a file atomically, with the same owner and mode. */
 export async function replaceFile(path: string, text: string): Promise<void> {
   const { mode, uid, gid } = await stat(path);
-  await withTemporaryFile(path, text, mode & 0o777, (temporary) => rename(temporary, path), { uid, gid });
-  await syncDirectory(dirname(path));
-}
-
-async function withTemporaryFile(
-  path: string,
-  text: string,
-  mode: number,
-  publish: (temporary: string) => Promise<void>,
-  owner?: { readonly uid: number; readonly gid: number },
-): Promise<void> {
-  const temporary = `${path}.${randomBytes(6).toString("hex")}.tmp`;
-  const handle = await open(temporary, "wx", mode);
-  try {
-    if (owner !== undefined) await handle.chown(owner.uid, owner.gid);
-    await handle.chmod(mode);
-    await handle.writeFile(encodeVerbatim(text));
-    await handle.sync();
-    await publish(temporary);
-  } finally {
-    await handle.close();
-    await rm(temporary, { force: true });
-  }
+  const user = { drop: true, uid, gid };
+  await writeFileDurably({ path, content: text, user, mode: mode & 0o777, ignoresUmask: true });
 }
 
 /**

@@ -1,8 +1,8 @@
 import { X509Certificate } from "node:crypto";
-import { mkdir, open, readdir, rename } from "node:fs/promises";
+import { mkdir, open, readdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { Failure } from "../../core/failure.js";
-import { syncDirectory } from "../durable_files.js";
+import { OWN_USER, syncDirectory, writeFileDurably } from "../durable_files.js";
 import { errorMessage, hasCode } from "../errors.js";
 import { readIfExists } from "../exists.js";
 import { type CertificatePair, hostsOf, issue, issueRenewable, type KnownNode, newAuthority } from "./authority.js";
@@ -65,7 +65,7 @@ export async function writeCertificateDir(options: CertificateDirOptions): Promi
   const paths = { cert: join(dir, "ca.crt"), key: join(dir, "ca.key") };
   const existing = await readPair(paths);
   const authority = existing ?? (await newAuthority(cluster, nowMs));
-  if (existing === null) await writePair(paths, authority, "wx");
+  if (existing === null) await writePair(paths, authority);
   const members: IssuedCertificate[] = [];
   const nodes = options.nodes && (await knownNodes(options, options.nodes));
   for (const member of options.members) members.push(await writeMember(options, authority, member, nodes));
@@ -139,7 +139,7 @@ async function writeMember(
     : issueRenewable(authority, request, nodes, successorsMax));
   await mkdir(directory, { recursive: true, mode: DIRECTORY_MODE });
   await replaceFile(join(directory, "ca.crt"), authority.cert, CERT_FILE_MODE);
-  if (existing === null) await writePair(paths, pair, "wx");
+  if (existing === null) await writePair(paths, pair);
   else {
     await replaceFile(paths.key, pair.key, KEY_FILE_MODE);
     await replaceFile(paths.cert, pair.cert, CERT_FILE_MODE);
@@ -179,25 +179,21 @@ function expiryMs({ cert }: CertificatePair): number {
 }
 
 /** Writes the key first, so that a certificate never exists without its key. */
-async function writePair(paths: CertificatePair, pair: CertificatePair, flags: "wx"): Promise<void> {
-  await writeNew(paths.key, pair.key, KEY_FILE_MODE, flags);
-  await writeNew(paths.cert, pair.cert, CERT_FILE_MODE, flags);
+async function writePair(paths: CertificatePair, pair: CertificatePair): Promise<void> {
+  await writeNew(paths.key, pair.key, KEY_FILE_MODE);
+  await writeNew(paths.cert, pair.cert, CERT_FILE_MODE);
 }
 
-async function replaceFile(path: string, text: string, mode: number): Promise<void> {
-  const temp = `${path}.new`;
-  await writeNew(temp, text, mode, "w");
-  await rename(temp, path);
+const withNewline = (text: string) => (text.endsWith("\n") ? text : `${text}\n`);
+
+function replaceFile(path: string, text: string, mode: number): Promise<void> {
+  return writeFileDurably({ path, content: withNewline(text), user: OWN_USER, mode, ignoresUmask: true, sync: "file" });
 }
 
-async function writeNew(path: string, text: string, mode: number, flags: "w" | "wx"): Promise<void> {
-  const handle = await open(path, flags, mode);
-  try {
-    // A file left over from an interrupted run keeps its old mode.
-    await handle.chmod(mode);
-    await handle.writeFile(text.endsWith("\n") ? text : `${text}\n`);
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
+/** Needs no hard link, which the file system of a removable disk may lack. */
+async function writeNew(path: string, text: string, mode: number): Promise<void> {
+  await using handle = await open(path, "wx", mode);
+  await handle.chmod(mode);
+  await handle.writeFile(withNewline(text));
+  await handle.sync();
 }

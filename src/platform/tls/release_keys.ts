@@ -4,7 +4,7 @@
  */
 import { constants } from "node:fs";
 import { open } from "node:fs/promises";
-import { writeFileDurably } from "../durable_files.js";
+import { OWN_USER, writeFileDurably } from "../durable_files.js";
 import { errorMessage } from "../errors.js";
 
 /** Of 32 bytes in base64. */
@@ -50,8 +50,6 @@ export class ReleaseKeys {
     this.#stored = key;
   }
 }
-
-const OWN_USER = { drop: false, uid: -1, gid: -1 };
 
 /**
  * Returns null if the file is unreadable, which has the same remedy as a missing one. Root may call this in a directory

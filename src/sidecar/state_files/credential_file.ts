@@ -1,9 +1,10 @@
 import { randomBytes, scryptSync, timingSafeEqual } from "node:crypto";
-import { open, readFile, rename } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
 import { PASSWORD_NOT_KNOWN } from "../../core/messages/unmanaged.js";
 import type { BootstrapCredentials, Credentials } from "../../core/ports.js";
-import { syncDirectory } from "../../platform/durable_files.js";
+import { OWN_USER } from "../../platform/durable_files.js";
+import { writeJsonFile } from "../../platform/json_file.js";
 import { Mutex } from "../../platform/mutex.js";
 
 const FILE_NAME = "credentials.json";
@@ -195,17 +196,8 @@ export class CredentialFile {
   }
 
   private async write(stored: StoredCredentials): Promise<void> {
-    const temp = `${this.path}.tmp`;
-    const handle = await open(temp, "w", 0o600);
-    try {
-      const seen = Object.keys(stored.seen).length === 0 ? {} : { seen: stored.seen };
-      await handle.writeFile(`${JSON.stringify({ ...stored.known, ...seen })}\n`);
-      await handle.sync();
-    } finally {
-      await handle.close();
-    }
-    await rename(temp, this.path);
-    await syncDirectory(dirname(this.path));
+    const seen = Object.keys(stored.seen).length === 0 ? {} : { seen: stored.seen };
+    await writeJsonFile(this.path, { ...stored.known, ...seen }, { user: OWN_USER });
     this.stored = stored;
   }
 }

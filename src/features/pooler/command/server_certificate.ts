@@ -1,8 +1,8 @@
 /** Gives PgBouncer the agent's current certificate for its own clients: docs/connecting/pgbouncer.md#clients-on-other-hosts */
 import { createPrivateKey } from "node:crypto";
-import { rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { POOLER_CERTIFICATE_FILE } from "../../../config/pgbouncer_file.js";
+import { OWN_USER, writeFileDurably } from "../../../platform/durable_files.js";
 import { errorMessage } from "../../../platform/errors.js";
 import { readIfExists } from "../../../platform/exists.js";
 import { parseCertificates, SERVER_AUTH, type TlsMaterial } from "../../../platform/tls/material.js";
@@ -25,10 +25,8 @@ export class ServerCertificateFile {
     try {
       if (parseCertificates(tls.cert)[0]?.keyUsage?.includes(SERVER_AUTH) === true) {
         const text = `${tls.cert.trimEnd()}\n${createPrivateKey(tls.key).export({ type: "pkcs8", format: "pem" })}`;
-        if ((await readIfExists(path)) !== text) {
-          await writeFile(`${path}.new`, text, { mode: 0o600, flush: true });
-          await rename(`${path}.new`, path);
-        }
+        if ((await readIfExists(path)) !== text)
+          await writeFileDurably({ path, content: text, user: OWN_USER, sync: "file" });
       }
       [this.written, this.failure] = [tls.cert, null];
     } catch (error) {

@@ -1,8 +1,9 @@
 /** The file with the database addresses that PgBouncer's configuration includes. Only the agent writes it. */
 
 import { readFileSync } from "node:fs";
-import { chmod, open, rename, stat, writeFile } from "node:fs/promises";
-import { dirname } from "node:path";
+import { chmod, stat, writeFile } from "node:fs/promises";
+import { OWN_USER, writeFileDurably } from "../../../platform/durable_files.js";
+import { hasCode } from "../../../platform/errors.js";
 import type { HostPort } from "../decide/node_view.js";
 import type { StandaloneSource } from "../decide/standalone_source.js";
 import { type DatabaseLine, FALLBACK, formatLine, parseLines, quoteValue } from "./database_lines.js";
@@ -105,14 +106,10 @@ export function hostsFileText(file: string): string {
 export async function writeHosts(path: string, text: string): Promise<void> {
   const before = ((await stat(path).catch(() => null))?.mode ?? 0o644) & 0o777;
   const mode = text.includes(" password=") ? before & 0o700 : before;
-  const temporary = `${path}.new`;
   try {
-    await writeFile(temporary, text, { mode, flush: true });
-    await rename(temporary, path);
-    const directory = await open(dirname(path), "r");
-    await directory.sync().finally(() => directory.close());
+    await writeFileDurably({ path, content: Buffer.from(text), user: OWN_USER, mode });
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== "EACCES") throw error;
+    if (!hasCode((error as Error).cause ?? error, "EACCES")) throw error;
     if (mode !== before) await chmod(path, mode);
     await writeFile(path, text, { flush: true });
   }

@@ -18,7 +18,7 @@ describe("credential file", () => {
   test("exposes passwords only once they are on disk, and a failed write can be retried", async () => {
     const directory = await tempDir();
     const file = await CredentialFile.open(directory, {});
-    const blockingDir = join(directory, "credentials.json.tmp");
+    const blockingDir = join(directory, "credentials.json");
     await mkdir(blockingDir);
     await expect(file.learn(passwords(1))).rejects.toThrow("EISDIR");
     expect([file.current(), file.knows(passwords(1))]).toEqual([null, false]);

@@ -3,20 +3,9 @@
  * up.
  */
 import { existsSync } from "node:fs";
-import {
-  access,
-  constants,
-  copyFile,
-  type FileHandle,
-  open,
-  realpath,
-  rename,
-  rm,
-  stat,
-  writeFile,
-} from "node:fs/promises";
+import { access, constants, copyFile, type FileHandle, open, realpath, stat, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { syncDirectory, syncFile } from "../../../../platform/durable_files.js";
+import { OWN_USER, syncDirectory, syncFile, writeFileDurably } from "../../../../platform/durable_files.js";
 import { errorMessage, hasCode } from "../../../../platform/errors.js";
 import { readIfExists } from "../../../../platform/exists.js";
 import type { OsUser } from "../../../../platform/process/os_user.js";
@@ -142,17 +131,7 @@ async function replaceFile(requestedPath: string, edit: (text: string) => string
   if (after === before) return null;
   const { mode } = before === null ? { mode: NEW_FILE_MODE } : await stat(path);
   const copies = await backUpFile(path);
-  const temporary = `${path}.tmp`;
-  await rm(temporary, { force: true });
-  const handle = await open(temporary, "wx", mode & 0o777);
-  try {
-    await handle.writeFile(encodeVerbatim(after));
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
-  await rename(temporary, path);
-  await syncDirectory(dirname(path));
+  await writeFileDurably({ path, content: after, user: OWN_USER, mode: mode & 0o777 });
   return copies[0] ?? null;
 }
 
