@@ -208,7 +208,7 @@ const layerRules = (directory, layers) =>
 
 /** Helpers that every directory except the core may import. */
 const SHARED =
-  "(core/(failure|sql_hint)|platform/(duties|errors|exists|format|host_resolver|json_file|mutex|periodic|polling|process/run_program)|postgres/(versions|session/(deadline|destroy_client)))";
+  "(core/(failure|sql_hint)|platform/(duties|errors|exists|format|host_port|host_resolver|json_file|mutex|periodic|polling|process/run_program)|postgres/(versions|session/(deadline|destroy_client)))";
 
 const directoryRules = Object.entries(MAY_IMPORT).map(([directory, allowed]) => ({
   name: `${directory}-imports`,

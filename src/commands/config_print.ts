@@ -18,6 +18,7 @@ import { haproxySection } from "../config/haproxy_section.js";
 import { isLoopback } from "../config/hosts.js";
 import { pgbouncerFile } from "../config/pgbouncer_file.js";
 import { regionOf } from "../core/ruleset/regions.js";
+import { formatHostPort } from "../platform/host_port.js";
 
 const HAPROXY_EXAMPLES = `
 Examples:
@@ -116,7 +117,7 @@ async function pgbouncer(config: ClusterConfig, options: PrintOptions): Promise<
 }
 
 async function prometheus(config: ClusterConfig, options: PrintOptions): Promise<string> {
-  const target = (node: NodeConfig) => `${node.host.includes(":") ? `[${node.host}]` : node.host}:${httpPort(node)}`;
+  const target = (node: NodeConfig) => formatHostPort(node.host, httpPort(node));
   const caFile = await httpsCaFile(config, config.nodes, options);
   const https = caFile !== undefined && { scheme: "https", tls_config: { ca_file: caFile } };
   return stringify({

@@ -1,9 +1,10 @@
 import { connectivityState } from "@grpc/grpc-js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
+import { formatHostPort } from "../platform/host_port.js";
 import { hostResolver } from "../platform/host_resolver.js";
 import type { TlsMaterial } from "../platform/tls/material.js";
 import { ADMIN_CALLS, type Call, type JsonRpc, jsonCall, SIDECAR_CALLS } from "./calls.js";
-import { authority, callUnary, type Failure, openChannel } from "./channel.js";
+import { callUnary, type Failure, openChannel } from "./channel.js";
 import { checkCompatibility, PROTOCOL } from "./envelope.js";
 import { type SidecarLocation, trustedServerUsers } from "./listening.js";
 
@@ -54,7 +55,7 @@ export async function sendAdminRequest<Q, A>(
     const connectMs = Math.max(detectMs, CONNECT_MIN_MS);
     const connecting = setTimeout(() => {
       if (channel.getChannel().getConnectivityState(false) === connectivityState.READY) return;
-      resolve({ ok: false, reason: `could not connect to ${authority(host, port)} within ${connectMs} ms` });
+      resolve({ ok: false, reason: `could not connect to ${formatHostPort(host, port)} within ${connectMs} ms` });
       cancel();
     }, connectMs);
     const call = callUnary({ channel, method, bytes, deadlineMs }, (reply) => {

@@ -10,6 +10,7 @@ import {
   setLogVerbosity,
   status,
 } from "@grpc/grpc-js";
+import { formatHostPort } from "../platform/host_port.js";
 import type { RawMethod } from "./calls.js";
 import { LocalCredentials } from "./local_credentials.js";
 import { namedTarget } from "./name_resolver.js";
@@ -61,7 +62,7 @@ export function openChannel({ host, port, tls, fromOwnUser = false, sidecarUser,
       ? {}
       : { "grpc.keepalive_time_ms": PING_EVERY_MS, "grpc.keepalive_timeout_ms": silenceMs - PING_EVERY_MS }),
   };
-  const target = isIP(host) === 0 ? namedTarget(host, port) : authority(host, port);
+  const target = isIP(host) === 0 ? namedTarget(host, port) : formatHostPort(host, port);
   if (tls === null) {
     const credentials = fromOwnUser ? new LocalCredentials(sidecarUser) : ChannelCredentials.createInsecure();
     return new Client(target, credentials, options);
@@ -70,11 +71,6 @@ export function openChannel({ host, port, tls, fromOwnUser = false, sidecarUser,
     ...options,
     "grpc.ssl_target_name_override": serverName(tls),
   });
-}
-
-/** Formats `host:port`, with an IPv6 address in brackets. */
-export function authority(host: string, port: number): string {
-  return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
 export type Reply = { readonly ok: true; readonly bytes: Buffer } | ({ readonly ok: false } & Failure);

@@ -1,7 +1,8 @@
 import { statSync } from "node:fs";
 import type { Server } from "node:net";
 import type { NodeId } from "../core/ruleset/ruleset.js";
-import { authority, type ChannelTarget } from "./channel.js";
+import { formatHostPort } from "../platform/host_port.js";
+import type { ChannelTarget } from "./channel.js";
 
 /**
  * A loopback host binds only that address, so that a single-host cluster is not reachable from outside. Any other host
@@ -74,7 +75,7 @@ export function listenError(failure: unknown, host: string, port: number, self: 
     );
   }
   return new Error(
-    `could not listen on ${authority(host, port)} for ${self}: ${cause}. Hint: check the node's \`host\` and ` +
+    `could not listen on ${formatHostPort(host, port)} for ${self}: ${cause}. Hint: check the node's \`host\` and ` +
       `\`port\`.`,
     {
       cause: failure,

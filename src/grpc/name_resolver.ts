@@ -1,5 +1,6 @@
 /** Makes channels use the process's resolver. That of grpc-js discards a lookup together with its channel. */
 import { experimental, Metadata, status } from "@grpc/grpc-js";
+import { splitHostPort } from "../platform/host_port.js";
 import { hostResolver } from "../platform/host_resolver.js";
 
 const SCHEME = "quorate";
@@ -32,10 +33,9 @@ class NameResolver implements experimental.Resolver {
 }
 
 async function endpointsOf(authority: string): Promise<Parameters<experimental.ResolverListener>[0]> {
-  const colon = authority.lastIndexOf(":");
-  const port = Number(authority.slice(colon + 1));
+  const { host: name = authority, port = 0 } = splitHostPort(authority) ?? {};
   try {
-    const addresses = await hostResolver.resolve(authority.slice(0, colon));
+    const addresses = await hostResolver.resolve(name);
     return { ok: true, value: addresses.map((host) => ({ addresses: [{ host, port }] })) };
   } catch {
     const details = `Name resolution failed for target ${authority}`;

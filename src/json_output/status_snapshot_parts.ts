@@ -18,6 +18,7 @@ import { interlocksOf } from "../core/view/interlocks.js";
 import { areSettingsChecked } from "../core/view/postgres.js";
 import { reportsRecovery } from "../core/view/without_sql.js";
 import { formatLsn } from "../core/wal/lsn.js";
+import { formatHostPort } from "../platform/host_port.js";
 
 const ANCESTORS_MAX = 100;
 
@@ -179,7 +180,7 @@ export function leaseJson(state: State) {
 
 /** https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-MULTIPLE-HOSTS */
 export function multiHostUri(superuser: string, nodes: readonly KnownNode[]): string {
-  const hosts = nodes.map((p) => `${p.host.includes(":") ? `[${p.host}]` : p.host}:${p.postgresPort}`).join(",");
+  const hosts = nodes.map((p) => formatHostPort(p.host, p.postgresPort)).join(",");
   return `postgresql://${encodeURIComponent(superuser)}@${hosts}/postgres?target_session_attrs=read-write`;
 }
 

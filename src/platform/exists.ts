@@ -22,7 +22,10 @@ export function readIfExists(path: string): Promise<string | null> {
   return ifExists(readVerbatim(path));
 }
 
-/** Empty if the directory does not exist. */
-export async function listDirectory(directory: string): Promise<string[]> {
-  return (await ifExists(readdir(directory))) ?? [];
+/** Empty if the directory does not exist, or for one of the error codes in `alsoEmptyOn`. */
+export function listDirectory(directory: string, alsoEmptyOn: readonly string[] = []): Promise<string[]> {
+  return readdir(directory).catch((error: unknown) => {
+    if (hasCode(error, "ENOENT", ...alsoEmptyOn)) return [];
+    throw error;
+  });
 }

@@ -2,6 +2,14 @@
 
 export const MB = 2 ** 20;
 
+const SIZE_UNITS = ["B", "kB", "MB", "GB", "TB"];
+
+/** Bytes of a parameter value that PostgreSQL accepts, or NaN. @param unitBytes applies to a value without a unit. */
+export function parameterBytes(value: string, unitBytes: number): number {
+  const power = SIZE_UNITS.indexOf(/[kMGT]?B/.exec(value)?.[0] ?? "");
+  return Number.parseFloat(value) * (power === -1 ? unitBytes : 1024 ** power);
+}
+
 /** `17 MB`. @param round `Math.ceil` for required space, `Math.floor` for free space. */
 export function formatMegabytes(bytes: number, round: (megabytes: number) => number = Math.round): string {
   return `${round(bytes / MB)} MB`;

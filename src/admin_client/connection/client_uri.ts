@@ -3,6 +3,7 @@ import { access } from "node:fs/promises";
 import { join } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import type { StatusJson } from "../../json_output/schemas.js";
+import { formatHostPort } from "../../platform/host_port.js";
 import { requireNode } from "../configuration/lookup.js";
 import type { AdminContext } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
@@ -50,8 +51,7 @@ export async function requireCluster(
 /** The URI of one node, built from the configuration. Works without a sidecar. */
 function nodeUri({ host, postgres }: NodeConfig, { user, database }: ClientOptions): string {
   const login = encodeURIComponent(user ?? postgres.superuser.user);
-  const address = host.includes(":") ? `[${host}]` : host;
-  return `postgresql://${login}@${address}:${postgres.port}/${encodeURIComponent(database)}`;
+  return `postgresql://${login}@${formatHostPort(host, postgres.port)}/${encodeURIComponent(database)}`;
 }
 
 /** The directory of the Unix-domain socket through which the sidecar connects to PostgreSQL. */

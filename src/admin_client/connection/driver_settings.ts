@@ -1,5 +1,6 @@
 /** The connection settings with which each driver follows a failover. `npm run bench:drivers` runs this exact text. */
 import { DETECT_DEFAULT_MS } from "../../config/derive.js";
+import { formatHostPort } from "../../platform/host_port.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import type { Verification } from "./server_verification.js";
 
@@ -136,7 +137,7 @@ export function libpqParameters(to: Destination): Parameters {
 }
 
 function location({ addresses, database }: Destination, parameters: Parameters): string {
-  const hosts = addresses.map(({ host, port }) => `${host.includes(":") ? `[${host}]` : host}:${port}`);
+  const hosts = addresses.map(({ host, port }) => formatHostPort(host, port));
   const query = queryOf(parameters);
   return `${hosts.join(",")}/${encodeURIComponent(database)}${query.length > 0 ? "?" : ""}${query.join("&")}`;
 }

@@ -5,6 +5,7 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
+import { splitHostPort } from "../../platform/host_port.js";
 import { hostResolver, socketLookup } from "../../platform/host_resolver.js";
 import { abortAfter } from "../../platform/polling.js";
 
@@ -53,10 +54,10 @@ export async function startScramProxy(uri: string): Promise<ScramProxy> {
 }
 
 async function listenFor(address: string): Promise<Server> {
-  const [, host = "", port = ""] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];
+  const { host = "", port = 0 } = splitHostPort(address) ?? {};
   const server = createServer((psql) => {
     psql.on("error", () => psql.destroy());
-    const proxied = proxyConnection(psql, address, () => dial(host, Number(port)));
+    const proxied = proxyConnection(psql, address, () => dial(host, port));
     proxied.catch((error: Error) => psql.end(errorResponse(CANNOT_CONNECT_NOW, `${address}: ${error.message}`)));
   }).listen(0, LOOPBACK);
   await once(server, "listening");

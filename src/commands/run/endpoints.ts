@@ -13,6 +13,7 @@ import { mustFenceWithinMs } from "../../core/term/lease_deadlines.js";
 import { isPortReservedForPatroni } from "../../features/adoption/patroni_port.js";
 import type { KubernetesNode } from "../../features/kubernetes/service.js";
 import type { Snapshot } from "../../json_output/status_snapshot.js";
+import { formatHostPort } from "../../platform/host_port.js";
 import { Periodic } from "../../platform/periodic.js";
 import { withTimeout } from "../../platform/polling.js";
 import { sidecarRestarts } from "../../platform/process/container_supervisor.js";
@@ -313,7 +314,7 @@ function httpUrl(node: NodeConfig | undefined, path: string): string | null {
   if (bound !== null && isLoopback(bound) && !isLoopback(node.host)) return null;
   const address = bound === null || ["0.0.0.0", "::"].includes(bound) ? node.host : bound;
   const scheme = node.http.https === "required" ? "https" : "http";
-  return `${scheme}://${address.includes(":") ? `[${address}]` : address}:${node.http.port}${path}`;
+  return `${scheme}://${formatHostPort(address, node.http.port)}${path}`;
 }
 
 /** Wraps a store to measure the duration of each write. */

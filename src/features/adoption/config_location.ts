@@ -2,11 +2,14 @@
  * The location of the configuration when PostgreSQL is started without Quorate. Debian keeps it outside the data
  * directory, in `/etc/postgresql/VERSION/NAME`.
  */
-import { readdir, realpath } from "node:fs/promises";
+import { realpath } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { hasCode } from "../../platform/errors.js";
+import { listDirectory } from "../../platform/exists.js";
 import { readDataMajorVersionSync } from "../../postgres/binaries/selection.js";
 import { readConfigFile, settingValue } from "../../postgres/validation/parts.js";
+
+const UNREADABLE = ["ENOTDIR", "EACCES"];
 
 export const CONFIG_FILE = "postgresql.conf";
 /** Debian's tools ignore a cluster whose file has this name. */
@@ -46,10 +49,10 @@ export async function findConfigLocation(dataDir: string, root: string = debianR
 export async function findDebianClusters(dataDir: string, root: string = debianRoot()): Promise<DebianCluster[]> {
   const realDataDir = await realPath(dataDir);
   const clusters: DebianCluster[] = [];
-  for (const version of await listDirectory(root))
-    for (const name of await listDirectory(join(root, version))) {
+  for (const version of await listDirectory(root, UNREADABLE))
+    for (const name of await listDirectory(join(root, version), UNREADABLE)) {
       const dir = join(root, version, name);
-      for (const file of (await listDirectory(dir)).sort()) {
+      for (const file of (await listDirectory(dir, UNREADABLE)).sort()) {
         if (file !== CONFIG_FILE && file !== UNREGISTERED_FILE) continue;
         const setting = await dataDirectoryOf(join(dir, file));
         // Without the parameter, Debian's tools and package scripts fall back to these.
@@ -84,16 +87,9 @@ async function realPath(path: string): Promise<string> {
  */
 async function dataDirectoryOf(path: string): Promise<string | null> {
   const parts = await readConfigFile(path).catch((error: unknown) => {
-    if (hasCode(error, "ENOENT", "ENOTDIR", "EACCES")) return [];
+    if (hasCode(error, "ENOENT", ...UNREADABLE)) return [];
     throw error;
   });
   const setting = parts.findLast(({ name }) => name === "data_directory");
   return setting === undefined ? null : settingValue(setting);
-}
-
-async function listDirectory(dir: string): Promise<string[]> {
-  return readdir(dir).catch((error: unknown) => {
-    if (hasCode(error, "ENOENT", "ENOTDIR", "EACCES")) return [];
-    throw error;
-  });
 }

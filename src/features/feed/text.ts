@@ -3,6 +3,7 @@ import { createServer, type Server } from "node:http";
 import { Counter, Gauge, Registry } from "prom-client";
 import { CommandFailed, EXIT } from "../../admin_client/errors.js";
 import type { CliContext } from "../../cli/context.js";
+import { splitHostPort } from "../../platform/host_port.js";
 import { Periodic } from "../../platform/periodic.js";
 import type { Feed } from "./api.js";
 
@@ -69,8 +70,8 @@ export class FeedReport {
  * @param address a port on the loopback interface, or ADDRESS:PORT.
  */
 export async function serveMetrics(context: CliContext, report: FeedReport, address: string): Promise<Server> {
-  const [, host = "127.0.0.1", port = ""] = /^(?:(.+):)?(\d{1,5})$/.exec(address) ?? [];
-  if (port === "" || Number(port) > 65_535)
+  const listen = splitHostPort(address.includes(":") ? address : `127.0.0.1:${address}`);
+  if (listen === null)
     throw new CommandFailed(
       EXIT.usage,
       "invalid_argument",
@@ -87,7 +88,7 @@ export async function serveMetrics(context: CliContext, report: FeedReport, addr
         new CommandFailed(EXIT.failed, "listen_failed", `could not listen on --metrics ${address}: ${error.message}`),
       ),
     );
-    server.listen(Number(port), host.replace(/^\[(.*)\]$/, "$1"), resolve);
+    server.listen(listen.port, listen.host, resolve);
   });
   server.on("error", (error) => context.stderr.write(`metrics server error: ${error.message}\n`));
   return server;

@@ -3,6 +3,7 @@
 import type { MaskingFile } from "../../config/cluster_config.js";
 import { redactForOperator, WITHHELD } from "../../config/redaction.js";
 import { type ConfigSource, nodeKeyPath } from "../../config/source.js";
+import { formatKilobytes } from "../../config/units.js";
 import { lookUp } from "../../core/lookup.js";
 import type { Policy } from "../../core/ruleset/policy.js";
 import { formatPolicyYaml } from "../../core/status/config_drift.js";
@@ -79,6 +80,5 @@ function flatten(value: unknown, path: readonly string[]): Leaf[] {
 function withUnit(field: string, value: unknown): string {
   if (typeof value !== "number") return String(value);
   if (field.endsWith("_ms")) return value % 1000 === 0 ? `${value / 1000}s` : `${value}ms`;
-  if (!field.includes("_kb")) return String(value);
-  return value % 2 ** 20 === 0 ? `${value / 2 ** 20}GB` : value % 1024 === 0 ? `${value / 1024}MB` : `${value}kB`;
+  return field.includes("_kb") ? formatKilobytes(value) : String(value);
 }

@@ -1,10 +1,10 @@
 import { X509Certificate } from "node:crypto";
-import { mkdir, open, readdir } from "node:fs/promises";
+import { mkdir, open } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { Failure } from "../../core/failure.js";
 import { OWN_USER, syncDirectory, writeFileDurably } from "../durable_files.js";
-import { errorMessage, hasCode } from "../errors.js";
-import { readIfExists } from "../exists.js";
+import { errorMessage } from "../errors.js";
+import { listDirectory, readIfExists } from "../exists.js";
 import { type CertificatePair, hostsOf, issue, issueRenewable, type KnownNode, newAuthority } from "./authority.js";
 import { expiryCode, validityOf } from "./expiry.js";
 import { type Identity, parseIdentity } from "./identity.js";
@@ -81,10 +81,7 @@ export function identityDir(dir: string, identity: Identity): string {
 
 /** The identities that have a certificate in the directory. */
 export async function identitiesIn(dir: string): Promise<Identity[]> {
-  const nodes = await readdir(join(dir, "nodes")).catch((error: unknown) => {
-    if (hasCode(error, "ENOENT")) return [];
-    throw error;
-  });
+  const nodes = await listDirectory(join(dir, "nodes"));
   const all = [...nodes.map((id) => `node/${id}`), "admin", "pooler"].flatMap((name) => parseIdentity(name) ?? []);
   const found: Identity[] = [];
   for (const identity of all)

@@ -6,7 +6,7 @@
 import type { Client } from "pg";
 import { Failure } from "../../core/failure.js";
 import { type Lsn, parseLsn } from "../../core/wal/lsn.js";
-import { formatMegabytes, MB } from "../../platform/format.js";
+import { formatMegabytes, MB, parameterBytes } from "../../platform/format.js";
 import { requireResponse } from "../session/deadline.js";
 
 export const SLOT_LIMIT_EXCEEDED = "keep_wal_exceeded";
@@ -28,10 +28,10 @@ export async function checkSlotLimit(client: Client, slotStart: Lsn): Promise<Fa
     client,
     "SHOW max_slot_wal_keep_size",
   );
-  // -1 does not match, and means no limit.
-  const [, amount, unit = "M"] = /^(\d+)(?:([MGT])B)?$/.exec(limit) ?? [];
+  const limitBytes = parameterBytes(limit, MB);
   const retained = Number(parseLsn(xlogpos ?? "") - slotStart);
-  if (amount === undefined || retained <= Number(amount) * MB * 1024 ** "MGT".indexOf(unit)) return null;
+  // -1 means no limit.
+  if (!(limitBytes >= 0 && retained > limitBytes)) return null;
   return new Failure(
     SLOT_LIMIT_EXCEEDED,
     `the source has written ${formatMegabytes(retained)} of WAL during the clone, and retains at most ${limit} for it`,

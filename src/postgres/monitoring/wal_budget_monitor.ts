@@ -4,7 +4,7 @@ import type { Problem } from "../../core/messages/postgres_facts.js";
 import { writeFileDurably } from "../../platform/durable_files.js";
 import { SKIPPED } from "../../platform/duties.js";
 import { readIfExists } from "../../platform/exists.js";
-import { formatMegabytes } from "../../platform/format.js";
+import { formatMegabytes, MB, parameterBytes } from "../../platform/format.js";
 import { Periodic } from "../../platform/periodic.js";
 import { signal } from "../../platform/process/proc_table.js";
 import { writeAutoConf } from "../data_directory/auto_conf.js";
@@ -288,8 +288,7 @@ function slotRiskProblems({ spaceBytes }: WalFacts, slots: readonly RetainingSlo
 /** initdb writes the default into postgresql.conf, so that value is a choice only in `postgres.settings`. */
 function chosenMaxWalBytes(value: string | null, isConfigured: boolean): number | null {
   if (value === null) return null;
-  const unit = ["B", "kB", "MB", "GB", "TB"].indexOf(/[kMGT]?B/.exec(value)?.[0] ?? "MB");
-  const bytes = Number.parseFloat(value) * 1024 ** unit;
+  const bytes = parameterBytes(value, MB);
   return Number.isNaN(bytes) || (bytes === DEFAULT_MAX_WAL_BYTES && !isConfigured) ? null : bytes;
 }
 

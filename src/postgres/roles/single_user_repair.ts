@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { escapeLiteral } from "pg";
 import { Failure } from "../../core/failure.js";
 import { postgresEnvironment } from "../../platform/process/child_environment.js";
-import { runProgram } from "../../platform/process/run_program.js";
+import { runSingleUser } from "../binaries/single_user.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { restoreStandbySignal } from "../replication/promote.js";
 import { sweepOrphans } from "../server/fence.js";
@@ -41,14 +41,17 @@ export async function restoreRoleInSingleUserMode(start: Server, signal: AbortSi
     await sweepOrphans({ dataDir });
     await rm(join(dataDir, "standby.signal"), { force: true });
     // Only the main database shows which of the role's objects are the sidecar's tables.
-    const output = await runSingleUser(start, MAIN_DATABASE, ROLE_STATE, signal)
+    const output = await runTransaction(start, MAIN_DATABASE, ROLE_STATE, signal)
       .then((text) => ({ database: MAIN_DATABASE, text }))
       .catch(async (error: unknown) => {
         if (!/database "\w+" does not exist/.test(String(error))) throw error;
-        return { database: FALLBACK_DATABASE, text: await runSingleUser(start, FALLBACK_DATABASE, ROLE_STATE, signal) };
+        return {
+          database: FALLBACK_DATABASE,
+          text: await runTransaction(start, FALLBACK_DATABASE, ROLE_STATE, signal),
+        };
       });
     const { statements, outcome } = repairFor(/role_state = "(\w+)"/.exec(output.text)?.[1]);
-    await runSingleUser(start, output.database, statements.join("; "), signal);
+    await runTransaction(start, output.database, statements.join("; "), signal);
     return `no superuser of the sidecar could log in, so role ${SIDECAR_ROLE} was ${outcome} in single-user mode`;
   } finally {
     await restoreStandbySignal(dataDir, user);
@@ -70,8 +73,8 @@ function repairFor(state: string | undefined) {
 }
 
 /** Runs one transaction, with the parameters of the last start, which pg_control records. Returns the output. */
-async function runSingleUser(start: Server, database: string, sql: string, signal: AbortSignal) {
-  const { binaries, dataDir, user } = start;
+async function runTransaction(start: Server, database: string, sql: string, signal: AbortSignal) {
+  const { binaries, dataDir } = start;
   const { state } = await readControlData(dataDir);
   // Crash recovery could end before WAL that followers have received.
   if (state !== "shut down") throw new Error(`could not start single-user mode: the server's state is "${state}"`);
@@ -82,16 +85,9 @@ async function runSingleUser(start: Server, database: string, sql: string, signa
     log_destination: "stderr",
   });
   const parameters = [...(await readStartParameters(dataDir)), ...Object.entries(session)];
-  const args = ["--single", "-D", dataDir, ...parameters.flatMap(([name, value]) => ["-c", `${name}=${value}`])];
-  const { failure, stdout, stderr } = await runProgram(join(binaries.binDir, "postgres"), [...args, database], {
-    user,
-    cwd: dataDir,
-    env: postgresEnvironment(process.env),
-    input: `${sql.replaceAll("\n", " ")}\n`,
-    signal,
-    stallMs: STALL_MS,
-    tailBytes: { stderr: STDERR_BYTES },
-  });
+  const args = parameters.flatMap(([name, value]) => ["-c", `${name}=${value}`]);
+  const run = { env: postgresEnvironment(process.env), signal, stallMs: STALL_MS, tailBytes: { stderr: STDERR_BYTES } };
+  const { failure, stdout, stderr } = await runSingleUser(start, { database, args, sql }, run);
   if (failure === null) return stdout;
   throw new Failure(
     "role_not_restored",

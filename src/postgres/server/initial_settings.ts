@@ -4,13 +4,11 @@
  * design/server.md#safe-start
  */
 
-import { join } from "node:path";
 import { lookUp } from "../../core/lookup.js";
 import { HOT_STANDBY_SETTINGS } from "../../core/messages/postgres_facts.js";
-import { childEnvironment } from "../../platform/process/child_environment.js";
 import type { OsUser } from "../../platform/process/os_user.js";
-import { runProgram } from "../../platform/process/run_program.js";
 import type { Binaries } from "../binaries/binaries.js";
+import { runSingleUser } from "../binaries/single_user.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { NO_HUGE_PAGES } from "./huge_pages.js";
 
@@ -27,34 +25,16 @@ interface InitialSettingsOptions {
 }
 
 /** Runs PostgreSQL in single-user mode to record the configured values, if any is lower than initdb's. */
-export async function recordInitialSettings({
-  binaries,
-  user,
-  dataDir,
-  startArgs,
-}: InitialSettingsOptions): Promise<void> {
-  const { primarySettings } = await readControlData(dataDir);
+export async function recordInitialSettings({ startArgs, ...cluster }: InitialSettingsOptions): Promise<void> {
+  const { primarySettings } = await readControlData(cluster.dataDir);
   const lower = startArgs.filter((argument) => {
     const [, name = "", value] = /^(\w+)=(\d+)$/.exec(argument) ?? [];
     return HOT_STANDBY_SETTINGS.has(name) && Number(value) < (lookUp(primarySettings, name) ?? 0);
   });
   if (lower.length === 0) return;
-  const args = [
-    "--single",
-    "-D",
-    dataDir,
-    ...NO_HUGE_PAGES,
-    ...lower.flatMap((argument) => ["-c", argument]),
-    "template1",
-  ];
-  const { failure, stderr } = await runProgram(join(binaries.binDir, "postgres"), args, {
-    user,
-    cwd: dataDir,
-    env: childEnvironment(process.env),
-    timeoutMs: TIMEOUT_MS,
-    killSignal: "SIGKILL",
-    tailBytes: { stderr: OUTPUT_TAIL_BYTES },
-  });
+  const args = [...NO_HUGE_PAGES, ...lower.flatMap((argument) => ["-c", argument])];
+  const run = { timeoutMs: TIMEOUT_MS, killSignal: "SIGKILL", tailBytes: { stderr: OUTPUT_TAIL_BYTES } } as const;
+  const { failure, stderr } = await runSingleUser(cluster, { args }, run);
   if (failure !== null)
     throw new Error(`could not start the new cluster with ${lower.join(", ")} (${failure}): ${stderr.trim()}`);
 }

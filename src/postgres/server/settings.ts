@@ -6,6 +6,7 @@
 import { release } from "node:os";
 import { lookUp } from "../../core/lookup.js";
 import { HOT_STANDBY_SETTINGS } from "../../core/messages/postgres_facts.js";
+import { compareVersion } from "../../platform/tested_versions.js";
 import { checkSetting, DISABLED_TIMEOUTS, hasSeveralDots, MINIMUMS } from "../managed_settings.js";
 import { parametersFor, traitsOf } from "../versions.js";
 import { archiveCommandOf } from "./archiving.js";
@@ -164,8 +165,7 @@ function managed(options: CommandLineOptions): Record<string, string> {
  * https://www.postgresql.org/docs/current/runtime-config-error-handling.html#GUC-RECOVERY-INIT-SYNC-METHOD
  */
 function syncfsReportsErrors({ platform = process.platform, kernel = release() }: CommandLineOptions): boolean {
-  const [major = 0, minor = 0] = kernel.split(".").map((part) => Number.parseInt(part, 10));
-  return platform === "linux" && (major > 5 || (major === 5 && minor >= 8));
+  return platform === "linux" && compareVersion(kernel, "5.8") >= 0;
 }
 
 /** Raises a value to the minimum. A non-numeric value is kept, so that PostgreSQL reports the error. */

@@ -5,6 +5,7 @@
  */
 
 import { Failure } from "../../core/failure.js";
+import { formatHostPort } from "../../platform/host_port.js";
 
 /**
  * Detects a failed host while a connection is being established; afterwards the walreceiver's own timeout applies.
@@ -223,7 +224,7 @@ export function joinServers(servers: readonly Conninfo[]): Conninfo {
 
 /** Formats the address of one server for a message. */
 export function serverName({ host = "localhost", hostaddr = host, port }: Conninfo): string {
-  return (hostaddr.includes(":") ? `[${hostaddr}]` : hostaddr) + (port === undefined ? "" : `:${port}`);
+  return formatHostPort(hostaddr, port);
 }
 
 export function without(parameters: Conninfo, ...keys: readonly Keyword[]): Conninfo {
@@ -243,7 +244,7 @@ export function conninfoUri(parameters: Conninfo): string {
   const encode = encodeURIComponent;
   const address = (server: Conninfo) => {
     const name = encode(server.host ?? "").replaceAll("%3A", ":");
-    return (name.includes(":") ? `[${name}]` : name) + (server.port === undefined ? "" : `:${encode(server.port)}`);
+    return formatHostPort(name, server.port && encode(server.port));
   };
   const hosts = host === "" ? "" : splitServers(parameters).map(address).join();
   const login = encode(user) + (password === "" ? "" : `:${encode(password)}`);

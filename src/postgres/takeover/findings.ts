@@ -10,6 +10,7 @@ import {
   UNVERSIONED_COLLATION,
 } from "../../core/messages/takeover.js";
 import { identifier, psqlCommand, type Sql, sql } from "../../core/sql_hint.js";
+import { compareVersion } from "../../platform/tested_versions.js";
 import type { CollationRow, DatabaseEntry } from "../sql/takeover.js";
 import type { DatabaseNeeds } from "./database_needs.js";
 import { type ReplayState, STALLED_MS } from "./replay_check.js";
@@ -189,10 +190,7 @@ function outdatedExtensions({ self, available }: HostFacts, database: string, ne
 
 /** PostgreSQL gives version names no order, so only dotted numbers are compared. */
 export function isOlderVersion(a: string, b: string): boolean {
-  if (![a, b].every((version) => /^\d+(\.\d+)*$/.test(version))) return false;
-  const [older, newer] = [a.split(".").map(Number), b.split(".").map(Number)];
-  const index = newer.findIndex((part, i) => part !== (older[i] ?? 0));
-  return index >= 0 && (older[index] ?? 0) < (newer[index] ?? 0);
+  return [a, b].every((version) => /^\d+(\.\d+)*$/.test(version)) && compareVersion(a, b) < 0;
 }
 
 function replayPaused(self: string): TakeoverFinding {

@@ -8,9 +8,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { isFailure } from "../../core/failure.js";
 import type { Problem } from "../../core/messages/postgres_facts.js";
-import { childEnvironment } from "../../platform/process/child_environment.js";
 import { chownToUser } from "../../platform/process/os_user.js";
-import { runProgram } from "../../platform/process/run_program.js";
+import { runSingleUser } from "../binaries/single_user.js";
 import { NO_HUGE_PAGES } from "../server/huge_pages.js";
 import { initdb } from "../server/initdb.js";
 import { settingsText } from "../server/settings_file.js";
@@ -80,7 +79,7 @@ async function trySession(start: SafeStartOptions, settings: Record<string, stri
   const own = { log_line_prefix: "", lc_messages: "C", shared_buffers: "16MB" };
   await writeFile(path, settingsText([], { ...settings, ...own }));
   await chownToUser(start.user, path);
-  return (await runSingleUser(await emptyCluster(start, dir), `config_file=${path}`, "")).error;
+  return (await runWithSetting(await emptyCluster(start, dir), `config_file=${path}`, "")).error;
 }
 
 async function validateSettings(start: SafeStartOptions, dir: string): Promise<readonly Refusal[]> {
@@ -160,24 +159,14 @@ export function parseHbaErrors(queryOutput: string): readonly RefusedLine[] {
 }
 
 async function querySingleUser(start: SafeStartOptions, setting: string, query: string): Promise<string> {
-  const { output, error } = await runSingleUser(start, setting, `${query.replaceAll(/\s+/g, " ")};\n`);
+  const { output, error } = await runWithSetting(start, setting, `${query.replaceAll(/\s+/g, " ")};`);
   if (error !== null) throw new Error(`could not validate the authentication rules: ${error}`);
   return output;
 }
 
-async function runSingleUser(
-  { binaries, user, dataDir }: SafeStartOptions,
-  setting: string,
-  input: string,
-): Promise<{ readonly output: string; readonly error: string | null }> {
-  const args = ["--single", "-D", dataDir, "-c", setting, ...NO_HUGE_PAGES, "postgres"];
-  const { failure, stdout, stderr } = await runProgram(join(binaries.binDir, "postgres"), args, {
-    user,
-    cwd: dataDir,
-    env: childEnvironment(process.env),
-    timeoutMs: TIMEOUT_MS,
-    killSignal: "SIGKILL",
-    input,
-  });
+async function runWithSetting(start: SafeStartOptions, setting: string, sql: string) {
+  const session = { database: "postgres", args: ["-c", setting, ...NO_HUGE_PAGES], sql };
+  const limit = { timeoutMs: TIMEOUT_MS, killSignal: "SIGKILL" } as const;
+  const { failure, stdout, stderr } = await runSingleUser(start, session, limit);
   return { output: stdout, error: failure === null ? null : stderr.trim() || `the process ended with ${failure}` };
 }

@@ -148,10 +148,10 @@ export async function findDataUnderOtherName(
   const directory = dirname(data_dir);
   if (hadData || declaredNew || basename(data_dir) !== id || basename(directory) !== cluster) return null;
   const root = dirname(directory);
-  for (const name of await listDirectory(root))
+  for (const name of (await readdir(root).catch(() => [])).sort())
     if (name !== cluster && (await hasStoppedNodeData(join(root, name, id), id))) return { cluster: name, node: id };
   const ids: string[] = [];
-  for (const name of await listDirectory(directory))
+  for (const name of (await readdir(directory).catch(() => [])).sort())
     if (!nodes.some((node) => node.id === name) && (await hasStoppedNodeData(join(directory, name), name)))
       ids.push(name);
   // If several nodes had data on this host, only the operator can determine which one this is.
@@ -164,8 +164,4 @@ async function hasStoppedNodeData(directory: string, node: string): Promise<bool
   const bytes = await readFile(join(stateDir, STATE_FILE_NAME)).catch(() => null);
   const parsed = bytes === null ? null : parseState(stateDir, bytes, durableCodec);
   return parsed?.kind === "ok" && parsed.identity.node === node && parsed.value.hadData && !(await isLocked(stateDir));
-}
-
-async function listDirectory(directory: string): Promise<readonly string[]> {
-  return (await readdir(directory).catch(() => [])).sort();
 }

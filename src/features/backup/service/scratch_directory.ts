@@ -4,8 +4,7 @@ import { mkdir, readdir, rm, rmdir } from "node:fs/promises";
 import { join } from "node:path";
 import { Failure } from "../../../core/failure.js";
 import { writeFileDurably } from "../../../platform/durable_files.js";
-import { hasCode } from "../../../platform/errors.js";
-import { exists } from "../../../platform/exists.js";
+import { exists, ifExists } from "../../../platform/exists.js";
 import { chownToUser, type OsUser } from "../../../platform/process/os_user.js";
 import { killPrivateServer } from "../../../postgres/private_server/launch.js";
 
@@ -35,10 +34,7 @@ export class ScratchDirectory {
 
   async remove(): Promise<void> {
     const { root } = this;
-    const names = await readdir(root).catch((error: unknown) => {
-      if (hasCode(error, "ENOENT")) return null;
-      throw error;
-    });
+    const names = await ifExists(readdir(root));
     if (names === null) return;
     // A crash can leave the marker's temporary file.
     if (names.length > 0 && !names.some((name) => name.startsWith(MARKER)))

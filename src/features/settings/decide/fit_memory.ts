@@ -1,8 +1,8 @@
 /** Lowers inherited memory parameters that a host cannot provide: docs/operations/staging.md#memory */
 
-import { formatKilobytes, parseKilobytes } from "../../../config/units.js";
+import { formatKilobytes } from "../../../config/units.js";
 import { lookUp } from "../../../core/lookup.js";
-import { MB } from "../../../platform/format.js";
+import { MB, parameterBytes } from "../../../platform/format.js";
 import { RESERVED_BYTES, rounded, SHARED_MEMORY_RATIO } from "./tune.js";
 
 export interface HostMemory {
@@ -43,7 +43,7 @@ const RULES: Readonly<Record<string, Rule>> = {
 
 /** 0 for a value that PostgreSQL would reject, and negative for one that it derives. */
 function bytesOf(text: string, unit: number): number {
-  return (parseKilobytes(text.trim()) ?? 0) * KB || Number.parseFloat(text) * (/\d\s*B\s*$/.test(text) ? 1 : unit) || 0;
+  return parameterBytes(text, unit) || 0;
 }
 
 /**

@@ -1,9 +1,9 @@
 /** The rules of `quorate config tune`: docs/operations/parameters.md#tuning-for-the-hosts */
 
-import { formatKilobytes, parseKilobytes } from "../../../config/units.js";
+import { formatKilobytes } from "../../../config/units.js";
 import { lookUp } from "../../../core/lookup.js";
 import type { SettingsHistoryJson, TuningJson } from "../../../json_output/settings.js";
-import { formatMegabytes, MB } from "../../../platform/format.js";
+import { formatMegabytes, MB, parameterBytes } from "../../../platform/format.js";
 import { walLimits } from "../../../postgres/server/wal_budget.js";
 import { memoryBudget } from "../../prewarm/decide.js";
 import type { Resources } from "../schema.js";
@@ -41,9 +41,7 @@ const UNIT_BYTES = {
   max_wal_size: MB,
 };
 
-const amountOf = (name: string, text: string) =>
-  (parseKilobytes(text) ?? 0) * 1024 ||
-  Number.parseFloat(text) * (text.endsWith("B") ? 1 : (lookUp(UNIT_BYTES, name) ?? 1));
+const amountOf = (name: string, text: string) => parameterBytes(text, lookUp(UNIT_BYTES, name) ?? 1);
 const textOf = (name: string, amount: number) =>
   lookUp(UNIT_BYTES, name) ? formatKilobytes(amount / 1024) : `${amount}`;
 

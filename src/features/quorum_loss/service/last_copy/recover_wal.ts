@@ -8,9 +8,8 @@ import { formatLsn, type Lsn } from "../../../../core/wal/lsn.js";
 import { syncDirectory, syncFile, writeFileDurably } from "../../../../platform/durable_files.js";
 import { hasCode } from "../../../../platform/errors.js";
 import { ifExists } from "../../../../platform/exists.js";
-import { childEnvironment } from "../../../../platform/process/child_environment.js";
-import { runProgram } from "../../../../platform/process/run_program.js";
 import { guardedRestoreCommand } from "../../../../postgres/backup_repository/restore_command.js";
+import { runSingleUser } from "../../../../postgres/binaries/single_user.js";
 import { cleanHistoryFiles } from "../../../../postgres/clone/history_files.js";
 import { readControlData } from "../../../../postgres/data_directory/control_data.js";
 import { parseSegmentName, segmentName } from "../../../../postgres/data_directory/segment_name.js";
@@ -152,23 +151,15 @@ async function recoverAsPrimary(recovery: Recovery, history: History): Promise<O
   recovery.job.progress("running crash recovery");
   await prepareRuns(options);
   const control = await readControlData(dir);
-  const parameters = privateCommandLine(options, {
+  const args = privateCommandLine(options, {
     control,
     minimums: control.primarySettings,
     stop: null,
     localSegments: [],
   });
   for (const name of ["standby.signal", "recovery.signal"]) await rm(join(dir, name), { force: true });
-  const args = ["--single", "-D", dir, ...parameters, "template1"];
-  const run = {
-    user,
-    cwd: "/",
-    env: childEnvironment(process.env),
-    signal,
-    stallMs: STALL_MS,
-    tailBytes: { stderr: 1024 },
-  };
-  const { failure, stderr } = await runProgram(join(binaries.binDir, "postgres"), args, run).finally(() =>
+  const run = { cwd: "/", signal, stallMs: STALL_MS, tailBytes: { stderr: 1024 } };
+  const { failure, stderr } = await runSingleUser({ binaries, dataDir: dir, user }, { args }, run).finally(() =>
     setSignalFile(options, "standby.signal"),
   );
   if (failure !== null) throw new Failure("cannot_open", `crash recovery failed with ${failure}: ${stderr.trim()}`);

@@ -18,7 +18,7 @@ import { copyCatalogs } from "./catalog_copy.js";
 import { describeCheckpoint } from "./checkpoint.js";
 import { continueHistory } from "./continue_history.js";
 import { type LockLimit, lockLimit } from "./lock_limit.js";
-import { configureTemporary, type Installation, resetWal, runPgUpgrade, runSingleUser } from "./programs.js";
+import { configureTemporary, type Installation, resetWal, runPgUpgrade, runWithoutServer } from "./programs.js";
 import { BUILD_PREFIX, scratchPaths } from "./scratch.js";
 import { forEachFile, listTree, parseRelationFile } from "./tree.js";
 
@@ -94,11 +94,12 @@ export async function buildBundle(build: Build, isLive: boolean, signal: AbortSi
     };
     await resetWal(old, ["-f", "-l", segmentName(segment, size)], signal);
   }
-  for (const database of build.toUnversion) await runSingleUser(old, { database, sql: REMOVE_COLUMN_VERSIONS }, signal);
+  for (const database of build.toUnversion)
+    await runWithoutServer(old, { database, sql: REMOVE_COLUMN_VERSIONS }, signal);
   // pg_upgrade can log in only as this role. The node's own catalogs are not changed.
   const setLogin = async (cluster: Installation, attribute: "login" | "nologin") => {
     const sql = `alter role ${escapeIdentifier(inventory.installUser)} ${attribute}`;
-    if (!inventory.installUserCanLogIn) await runSingleUser(cluster, { sql }, signal);
+    if (!inventory.installUserCanLogIn) await runWithoutServer(cluster, { sql }, signal);
   };
   await setLogin(old, "login");
   const warnings = await runPgUpgrade(
@@ -107,7 +108,7 @@ export async function buildBundle(build: Build, isLive: boolean, signal: AbortSi
   );
   await setLogin(next, "nologin");
   if (inventory.settingsOfAllRoles !== null)
-    await runSingleUser(next, { sql: restoreSettingsOfAllRoles(inventory.settingsOfAllRoles) }, signal);
+    await runWithoutServer(next, { sql: restoreSettingsOfAllRoles(inventory.settingsOfAllRoles) }, signal);
   const primarySettings = { ...control.primarySettings, ...build.locks.settings };
   const wal = await continueHistory(next, dataDir, { ...control, primarySettings }, signal);
   const checkpoint = isLive ? null : describeCheckpoint(control);

@@ -12,7 +12,7 @@ import { formatHistoryFile, historyFileName, readHistory } from "../../../../pos
 import { segmentName } from "../../../../postgres/data_directory/segment_name.js";
 import { PAGE_BYTES } from "../../../../postgres/data_directory/wal_records.js";
 import type { FirstWal } from "../../schema.js";
-import { type Installation, resetWal, runSingleUser } from "./programs.js";
+import { type Installation, resetWal, runWithoutServer } from "./programs.js";
 
 /** No server of the old version can replay across the missing segments. */
 const GAP_SEGMENTS = 3n;
@@ -43,7 +43,7 @@ export async function continueHistory(
   // pg_resetwal records wal_level = minimal and default limits, with which the standbys would not start as before.
   const settings = { ...old.primarySettings, wal_level: old.walLevelLogical ? "logical" : "replica" };
   const last = { ...settings, wal_log_hints: "on", shared_preload_libraries: "" };
-  await runSingleUser(next, { settings: last }, signal);
+  await runWithoutServer(next, { settings: last }, signal);
 
   const { state, systemIdentifier, checkpointTimeline, checkpointLsn } = await readControlData(dir);
   if (state !== "shut down" || systemIdentifier !== old.systemIdentifier || checkpointTimeline !== timeline)

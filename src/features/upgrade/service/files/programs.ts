@@ -8,6 +8,7 @@ import { postgresEnvironment } from "../../../../platform/process/child_environm
 import { runProgram } from "../../../../platform/process/run_program.js";
 import { redactText } from "../../../../platform/telemetry/redact.js";
 import type { Binaries } from "../../../../postgres/binaries/binaries.js";
+import { runSingleUser } from "../../../../postgres/binaries/single_user.js";
 import { applyChanges } from "../../../../postgres/data_directory/auto_conf.js";
 import { PRIVATE_CLUSTER_NAME } from "../../../../postgres/private_server/options.js";
 import { sqlOptions } from "../../../../postgres/session/startup_options.js";
@@ -30,10 +31,10 @@ function run(
   name: string,
   args: readonly string[],
   signal: AbortSignal,
-  { input = "", variables = {} } = {},
+  { variables = {} } = {},
 ) {
   const env = { ...postgresEnvironment(process.env), ...variables };
-  const options = { cwd: dirname(dir), env, processGroup: true, signal, input };
+  const options = { cwd: dirname(dir), env, processGroup: true, signal, input: "" };
   return runProgram(join(binaries.binDir, name), args, options);
 }
 
@@ -50,18 +51,15 @@ export function resetWal(cluster: Installation, args: readonly string[], signal:
  * A directory with empty relations may run only like this, or in binary upgrade mode. Otherwise a vacuum against
  * wraparound could find a table empty, and advance its relfrozenxid.
  */
-export function runSingleUser(
-  cluster: Installation,
+export function runWithoutServer(
+  { binaries, dir }: Installation,
   { database = "template1", sql = "", settings = {} as Readonly<Record<string, string | number>> },
   signal: AbortSignal,
 ): Promise<void> {
   const all = { exit_on_error: "on", search_path: "pg_catalog", default_transaction_read_only: "off", ...settings };
-  const options = Object.entries(all).flatMap(([name, value]) => ["-c", `${name}=${value}`]);
-  const args = ["--single", "-D", cluster.dir, ...options, "--", database];
-  return requireSuccess(
-    "postgres",
-    run(cluster, "postgres", args, signal, { input: sql && `${sql.replaceAll("\n", " ")}\n` }),
-  );
+  const args = Object.entries(all).flatMap(([name, value]) => ["-c", `${name}=${value}`]);
+  const options = { cwd: dirname(dir), env: postgresEnvironment(process.env), processGroup: true, signal };
+  return requireSuccess("postgres", runSingleUser({ binaries, dataDir: dir }, { database, args, sql }, options));
 }
 
 /** Writes the configuration of a temporary server. The mode of its socket directory replaces a password. */
