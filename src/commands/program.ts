@@ -1,8 +1,7 @@
 import { type Command, CommanderError } from "commander";
 import { CommandFailed, EXIT, type ExitCode } from "../admin_client/errors.js";
 import { applyDefaultConfig, reorderCommonOptions } from "../cli/arguments/common_options.js";
-import { optionalConfig, refuseHostCommand } from "../cli/arguments/host_commands.js";
-import { handleUnknownCommands } from "../cli/arguments/unknown_command.js";
+import { refuseHostCommand } from "../cli/arguments/host_commands.js";
 import {
   type CommandModule,
   commandModule,
@@ -44,6 +43,16 @@ const BUILTIN_COMMANDS: readonly CommandModule[] = [
   commandModule(["version"], async () => (await import("./version.js")).registerVersion),
 ];
 
+/** The commands of patronictl that have another name here. */
+const PATRONICTL_COMMANDS = new Map([
+  ["topology", "status"],
+  ["edit-config", "config edit"],
+  ["show-config", "config show"],
+  ["dsn", "uri"],
+  ["query", "psql"],
+  ["flush", "cancel"],
+]);
+
 /** The context that main.ts injects; `runCli` adds the rest. */
 export type CliDependencies = Omit<CliContext, "exitWith" | "screen">;
 
@@ -66,18 +75,14 @@ export async function runCli(
       code = exitCode;
     },
   };
-  const all = [...more, ...BUILTIN_COMMANDS];
-  const modules = modulesFor(argv, all);
-  const program = await loadProgram(context, modules);
-  // The advice for an unknown command depends on the configuration.
-  if (modules.length > 1 && !commandNames(program).includes(argv[0] ?? "")) await optionalConfig(context);
+  const program = newProgram(context);
+  await registerModules(program, context, modulesFor(argv, [...more, ...BUILTIN_COMMANDS]));
+  inheritSettings(program);
   try {
     await program.parseAsync(reorderCommonOptions(resolveNestedHelp(argv, program), program), { from: "user" });
     return code;
   } catch (error) {
-    const errorCode = reportError(error, context);
-    if (errorCode === EXIT.usage) await printSuggestion(context, argv, error, all);
-    return errorCode;
+    return reportError(error, context);
   }
 }
 
@@ -92,28 +97,15 @@ function resolveNestedHelp(argv: readonly string[], program: Command): readonly 
   return isNested ? [name, subcommand, "--help"] : argv;
 }
 
-/** Prints a corrected command line after a usage error, if there is one. */
-async function printSuggestion(
-  context: CliContext,
-  argv: readonly string[],
-  error: unknown,
-  modules: readonly CommandModule[],
-): Promise<void> {
-  const { checkedSuggestion } = await import("../cli/arguments/checked_suggestion.js");
-  const discard = { write: () => undefined };
-  const silent = { ...context, stdout: discard, stderr: discard };
-  const suggestion = await checkedSuggestion(context, argv, error, (line) =>
-    loadProgram(silent, modulesFor(line, modules)),
-  );
-  if (suggestion !== null) context.stderr.write(`did you mean: ${redactText(suggestion)}\n`);
-}
-
-async function loadProgram(context: CliContext, modules: readonly CommandModule[]): Promise<Command> {
-  const program = newProgram(context);
-  await registerModules(program, context, modules);
-  inheritSettings(program);
-  handleUnknownCommands(program);
-  return program;
+/** Edits an error of commander. */
+function formatUsageError(text: string): string {
+  const [line, typed = ""] = /^error: unknown command '(.*)'$/m.exec(text) ?? [];
+  const equivalent = PATRONICTL_COMMANDS.get(typed);
+  if (equivalent !== undefined) return `${line}\n(Did you mean quorate ${equivalent}?)\n`;
+  // These remove a node or its data. commander would suggest `remove` even for `promote`.
+  if (line !== undefined && /\n.*\b(remove|reinit|uninstall)\b/.test(text)) return `${line}\n`;
+  // commander lists the excess arguments, which may be the rest of an unquoted password.
+  return text.replace(/^(error: too many arguments.*? but got \d+): .*/s, "$1.\n");
 }
 
 function newProgram(context: CliContext): Command {
@@ -125,8 +117,7 @@ function newProgram(context: CliContext): Command {
     .configureOutput({
       writeOut: (text) => context.stdout.write(text),
       writeErr: (text) => context.stderr.write(redactText(text)),
-      // commander lists the excess arguments, which may be the rest of an unquoted password.
-      outputError: (text, write) => write(text.replace(/^(error: too many arguments.*? but got \d+): .*/s, "$1.\n")),
+      outputError: (text, write) => write(formatUsageError(text)),
     })
     .showSuggestionAfterError()
     .hook("preAction", (_, command) => {
@@ -156,7 +147,10 @@ function pathOf(command: Command): string {
 
 function reportError(error: unknown, context: CliContext): number {
   // commander has already printed its message. --help and --version exit with 0.
-  if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.done : EXIT.usage;
+  if (error instanceof CommanderError) {
+    if (error.code === "commander.unknownCommand") context.stderr.write("error code: unknown_command\n");
+    return error.exitCode === 0 ? EXIT.done : EXIT.usage;
+  }
   if (error instanceof CommandFailed) {
     // The message may quote an argument that contains a password.
     context.stderr.write(`${redactText(error.message)}\nerror code: ${error.code}\n`);

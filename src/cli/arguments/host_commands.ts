@@ -27,7 +27,7 @@ const PROCEDURES: ReadonlyMap<string, (pod: string) => string> = new Map([
 ]);
 
 /** Null if there is no valid file. The command itself reports that. */
-export async function optionalConfig({ env }: CliContext, file = findConfig(env)?.file): Promise<ClusterConfig | null> {
+async function optionalConfig({ env }: CliContext, file = findConfig(env)?.file): Promise<ClusterConfig | null> {
   if (file === undefined) return null;
   const { loadConfig } = await import("../../config/load.js");
   const read = await loadConfig({ file, env, secrets: "skip" });

@@ -65,16 +65,13 @@ describe("exit codes of the command line", () => {
     expect(stderr).toMatch(/\bversion\b/);
   });
 
-  test("never suggests remove or reinit, and maps commands of other tools to their equivalents", async () => {
+  test("never suggests remove or reinit, and maps commands of patronictl to their equivalents", async () => {
     const registered = [registerRemove, registerSwitchover, registerReinit(NO_DATA)];
     const stderrOf = async (word: string) => (await cli([word, "n2"], registered)).stderr;
     for (const word of "reload promote remov removee emove remobe rmove delete rm drop evict".split(" "))
       expect(await stderrOf(word)).not.toMatch(/\bremove\b/);
     for (const word of "reint renit reinitt rinit".split(" ")) expect(await stderrOf(word)).not.toMatch(/\breinit\b/);
-    expect(await stderrOf("promote")).toContain("quorate switchover --to NODE");
-    expect(await stderrOf("promot")).toContain("quorate switchover --to NODE");
-    expect(await stderrOf("refresh")).toContain("quorate reload --all");
-    expect(await stderrOf("list")).toContain("quorate status");
+    expect(await stderrOf("topology")).toContain("quorate status");
     expect(await stderrOf("swichover")).toContain("switchover");
   });
 
