@@ -27,7 +27,7 @@ export function formatRefusal({ reason, next_step }: Refusal, unchanged = "nothi
   return `request refused, ${unchanged}: ${reason}. Hint: ${next_step}`;
 }
 
-export function withHint({ reason, nextStep }: { readonly reason: string; readonly nextStep: string }): string {
+export function refusalText({ reason, nextStep }: { readonly reason: string; readonly nextStep: string }): string {
   return `${reason}. Hint: ${nextStep}`;
 }
 

@@ -13,7 +13,7 @@ import { memberRegion } from "../analysis/home_region.js";
 import { takeoverConsequence } from "../analysis/takeover_summary.js";
 import type { AdminContext, Cluster } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
-import { refusalJson, withHint } from "../refusal.js";
+import { refusalJson, refusalText } from "../refusal.js";
 import { sendInterruptibly } from "../sidecars/cancellation.js";
 import { requestCause, requestTarget } from "../sidecars/requests.js";
 import {
@@ -216,7 +216,7 @@ export function handoverOutcome(result: HandoverResult): Outcome {
     case "failed":
       return { ...noLeader, leader: result.leader, term: Number(result.term), reason: result.reason };
     case "unknown":
-      return { ...noLeader, reason: withHint(result) };
+      return { ...noLeader, reason: refusalText(result) };
     case "refused":
       return { ...noLeader, refusal: refusalJson(result.refusal) };
   }

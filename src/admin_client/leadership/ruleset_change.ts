@@ -12,7 +12,7 @@ import { joinProgress } from "../analysis/rejoin_progress.js";
 import { describeUnsupervised } from "../analysis/unsupervised.js";
 import { type AdminContext, type Cluster, stderrLines } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
-import { newRefusal, refusalJson, withHint } from "../refusal.js";
+import { newRefusal, refusalJson, refusalText } from "../refusal.js";
 import { sendInterruptibly } from "../sidecars/cancellation.js";
 import { requestTarget } from "../sidecars/requests.js";
 import { fetchAllStatuses, mostCurrentStatus, noSidecarAnswered } from "../sidecars/status_query.js";
@@ -162,9 +162,9 @@ function resultOf(result: ChangeResult): Partial<Outcome> {
     case "refused":
       return { refusal: refusalJson(result.refusal) };
     case "voided":
-      return { reason: withHint(result.refusal) };
+      return { reason: refusalText(result.refusal) };
     case "unknown":
-      return { reason: withHint(result) };
+      return { reason: refusalText(result) };
     case "planned": {
       const { refusal } = result.plan;
       return refusal === null ? { ok: true } : { refusal: refusalJson(refusal) };

@@ -1,5 +1,5 @@
 import { CommandFailed, EXIT } from "../errors.js";
-import { withHint } from "../refusal.js";
+import { refusalText } from "../refusal.js";
 import { noSidecarAnswered, type StatusResponse } from "../sidecars/status_query.js";
 
 /**
@@ -13,6 +13,6 @@ export function refuseIfUninstalled(responses: readonly StatusResponse[]): void 
     throw new CommandFailed(
       EXIT.refused,
       "uninstalled",
-      withHint({ reason: blocked.reason, nextStep: blocked.next_step }),
+      refusalText({ reason: blocked.reason, nextStep: blocked.next_step }),
     );
 }

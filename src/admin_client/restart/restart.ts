@@ -12,7 +12,7 @@ import { formatPendingSettings, pendingSettings } from "../analysis/pending_sett
 import type { AdminContext } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import { type Consent, withFitnessConsent } from "../leadership/consent.js";
-import { refusalJson, withHint } from "../refusal.js";
+import { refusalJson, refusalText } from "../refusal.js";
 import { sendInterruptibly } from "../sidecars/cancellation.js";
 import { requireClientTls } from "../sidecars/certificates.js";
 import { requestCause, requestTarget } from "../sidecars/requests.js";
@@ -146,7 +146,7 @@ function toJson(result: RestartResult): Outcome {
     case "not_needed":
       return { ...EMPTY_OUTCOME, ok: true, reason: "no parameter change requires a restart" };
     case "unknown":
-      return { ...EMPTY_OUTCOME, restarted: null, reason: withHint(result) };
+      return { ...EMPTY_OUTCOME, restarted: null, reason: refusalText(result) };
     case "refused":
       return { ...EMPTY_OUTCOME, refusal: refusalJson(result.refusal) };
   }

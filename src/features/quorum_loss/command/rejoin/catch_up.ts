@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { rejoinProgress } from "../../../../admin_client/analysis/rejoin_progress.js";
 import { type AdminContext, type Cluster, stderrLines } from "../../../../admin_client/context.js";
 import { CommandFailed, EXIT } from "../../../../admin_client/errors.js";
-import { withHint } from "../../../../admin_client/refusal.js";
+import { refusalText } from "../../../../admin_client/refusal.js";
 import { progressPrinter } from "../../../../admin_client/waiting.js";
 import { OBSERVERS_MAX } from "../../../../core/limits.js";
 import { policyText } from "../../../../core/ruleset/policy.js";
@@ -73,7 +73,7 @@ export async function catchUp(context: AdminContext, cluster: Cluster, plan: Rej
     const reply = await askLeader(cluster, leader, { ...plan.change.request, waitMs: requestWaitMs });
     const refusal = reply.ok && "refusal" in reply.result ? reply.result.refusal : null;
     if (refusal?.code === "not_connected") invited = { term: status.term, until: deadlineAfter(INVITE_INTERVAL_MS) };
-    obstacle = refusal === null ? (reply.ok ? obstacle : reply.reason) : withHint(refusal);
+    obstacle = refusal === null ? (reply.ok ? obstacle : reply.reason) : refusalText(refusal);
     if (isReady && refusal !== null && ["invalid_ruleset", "not_enforceable"].includes(refusal.code))
       throw new CommandFailed(EXIT.failed, refusal.code, `the nodes are streaming but could not be added: ${obstacle}`);
   }
