@@ -1,5 +1,6 @@
 /** The confirmation of a destructive command. */
 
+import { withHint } from "../core/failure.js";
 import type { AdminContext } from "./context.js";
 import { CommandFailed, EXIT } from "./errors.js";
 
@@ -15,7 +16,7 @@ export interface Confirmation {
 /** @throws if no prompt can be shown. Call it before a lengthy preparation that ends in a confirmation. */
 export function requireTerminal(
   { prompter }: Pick<AdminContext, "prompter">,
-  message = "confirmation required, but there is no terminal; nothing was changed. Hint: add --yes.",
+  message = withHint("confirmation required, but there is no terminal; nothing was changed", "add --yes"),
 ): void {
   if (!prompter.isTty) throw new CommandFailed(EXIT.usage, "confirmation_required", message);
 }

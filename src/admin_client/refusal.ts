@@ -1,5 +1,6 @@
 /** A request that was refused without any change: its JSON, its text and its exit code. */
 
+import { withHint } from "../core/failure.js";
 import type { AdminRefusal } from "../core/messages/admin_requests.js";
 import type { Refusal } from "../json_output/operation_schemas.js";
 import { EXIT, type ExitCode } from "./errors.js";
@@ -24,11 +25,11 @@ export function refusalJson({
 
 /** @param unchanged states that the cluster is unchanged. */
 export function formatRefusal({ reason, next_step }: Refusal, unchanged = "nothing was changed"): string {
-  return `request refused, ${unchanged}: ${reason}. Hint: ${next_step}`;
+  return withHint(`request refused, ${unchanged}: ${reason}`, next_step, "open");
 }
 
 export function refusalText({ reason, nextStep }: { readonly reason: string; readonly nextStep: string }): string {
-  return `${reason}. Hint: ${nextStep}`;
+  return withHint(reason, nextStep, "open");
 }
 
 /** Describes a change that was refused, failed, or has an unknown outcome. */

@@ -3,6 +3,7 @@ import { formatRefusal } from "../admin_client/refusal.js";
 import { type NodeRestartOptions, restartNode } from "../admin_client/restart/restart.js";
 import { restartAll } from "../admin_client/restart/rolling_restart.js";
 import { requireClientTls } from "../admin_client/sidecars/certificates.js";
+import { withHint } from "../core/failure.js";
 import type { RestartAllJson, RestartJson } from "../json_output/operation_schemas.js";
 
 export async function rollingRestart(request: NodeRestartOptions): Promise<RestartAllJson> {
@@ -29,7 +30,9 @@ export function formatAllResults({ ok, nodes, left, refusal, reason }: RestartAl
       ? "no parameter change is pending a restart"
       : `rolling restart complete: ${done.join(", ")}`;
   const cause =
-    refusal !== null ? `${refusal.reason}. Hint: ${refusal.next_step}` : (reason ?? "the node is not streaming yet");
+    refusal !== null
+      ? withHint(refusal.reason, refusal.next_step, "open")
+      : (reason ?? "the node is not streaming yet");
   return (
     `rolling restart stopped (restarted: ${done.length === 0 ? "none" : done.join(", ")}; remaining: ` +
     `${left.join(", ")}): ${cause}`

@@ -6,6 +6,7 @@ import { addCommonOptions, type CommonOptions } from "../cli/arguments/options.j
 import type { CliContext } from "../cli/context.js";
 import { writeJson } from "../cli/output/render.js";
 import { openCluster } from "../cli/query.js";
+import { withHint } from "../core/failure.js";
 import type { CancelJson } from "../json_output/operation_schemas.js";
 
 const EXAMPLES = `
@@ -45,5 +46,8 @@ function report(context: CliContext, { output }: CommonOptions, json: CancelJson
   for (const { node, reason } of failed) writeLines(context.stderr, `could not cancel requests on ${node}: ${reason}`);
   if (ok && orders.length === 0) writeLines(context.stdout, "no request is pending");
   for (const { node, job, order } of other_jobs)
-    writeLines(context.stdout, `a job continues on ${node} (${order}). Hint: to cancel it, use --job ${job}`);
+    writeLines(
+      context.stdout,
+      withHint(`a job continues on ${node} (${order})`, `to cancel it, use --job ${job}`, "open"),
+    );
 }

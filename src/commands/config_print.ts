@@ -130,11 +130,9 @@ async function prometheus(config: ClusterConfig, options: PrintOptions): Promise
 
 function httpPort({ id, http }: NodeConfig): number {
   if (http.port !== null) return http.port;
-  throw new CommandFailed(
-    EXIT.configuration,
-    "no_http_port",
-    `node ${id} has no port for health checks and metrics. Hint: set nodes.${id}.http.port.`,
-  );
+  throw new CommandFailed(EXIT.configuration, "no_http_port", `node ${id} has no port for health checks and metrics`, {
+    hint: `set nodes.${id}.http.port`,
+  });
 }
 
 /** Undefined if the nodes are to be reached over plain HTTP. */
@@ -142,17 +140,13 @@ async function httpsCaFile(config: ClusterConfig, nodes: readonly NodeConfig[], 
   const plain = nodes.find(({ http }) => http.https === "disabled");
   if (plain !== undefined) {
     if (caFile === undefined && !nodes.some(({ http }) => http.https === "required")) return undefined;
-    throw new CommandFailed(
-      EXIT.configuration,
-      "https_disabled",
-      `node ${plain.id} does not serve HTTPS. Hint: set http.https for all nodes.`,
-    );
+    throw new CommandFailed(EXIT.configuration, "https_disabled", `node ${plain.id} does not serve HTTPS`, {
+      hint: "set http.https for all nodes",
+    });
   }
   const file = caFile ?? (nodes.every(({ http }) => http.cert === null) ? await clusterCaFile(config) : null);
   if (file !== null) return file;
-  throw new CommandFailed(
-    EXIT.usage,
-    "ca_file_required",
-    "could not determine the CA of http.cert. Hint: specify its certificate with --ca-file.",
-  );
+  throw new CommandFailed(EXIT.usage, "ca_file_required", "could not determine the CA of http.cert", {
+    hint: "specify its certificate with --ca-file",
+  });
 }

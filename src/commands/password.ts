@@ -72,11 +72,9 @@ async function requirePassword(readInput: typeof readSecret): Promise<string> {
     throw new CommandFailed(EXIT.usage, "invalid_argument", `could not read the password: ${errorMessage(error)}`);
   });
   if (password !== "") return password;
-  throw new CommandFailed(
-    EXIT.usage,
-    "missing_argument",
-    "no password was entered. Hint: to store none, use --forget.",
-  );
+  throw new CommandFailed(EXIT.usage, "missing_argument", "no password was entered", {
+    hint: "to store none, use --forget",
+  });
 }
 
 async function change(

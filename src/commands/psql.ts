@@ -9,6 +9,7 @@ import { CommandFailed, EXIT, type ExitCode, RejectedWord } from "../admin_clien
 import { addClientOptions, type CommonOptions, requireConfig } from "../cli/arguments/options.js";
 import type { CliContext, RegisterCommand } from "../cli/context.js";
 import type { ClusterConfig } from "../config/cluster_config.js";
+import { hintLine } from "../core/failure.js";
 import { restoredCopyUri } from "../features/restore/copy_uri.js";
 import { inKubernetes } from "../platform/deployment.js";
 
@@ -81,14 +82,13 @@ async function openPsql(
     args: hasDatabase ? rest.slice(1) : rest,
     binDirs: config.nodes.flatMap(({ postgres }) => postgres.bin_dir ?? []),
   }).finally(close);
-  if (code === CONNECTION_FAILED && alternative !== undefined) writeLines(context.stderr, `Hint: ${alternative}`);
+  if (code === CONNECTION_FAILED && alternative !== undefined) writeLines(context.stderr, hintLine(alternative));
   if (code !== null) return code;
   const other = options.local === true ? "" : `, or connect with another client to ${login.uri}`;
-  throw new CommandFailed(
-    EXIT.failed,
-    "psql_not_installed",
-    `could not find psql. Hint: install postgresql-client${other}`,
-  );
+  throw new CommandFailed(EXIT.failed, "psql_not_installed", "could not find psql", {
+    hint: `install postgresql-client${other}`,
+    layout: "open",
+  });
 }
 
 interface Login extends Pick<PsqlRun, "uri" | "password" | "withheld"> {
@@ -116,7 +116,11 @@ async function chooseLogin(
   if (options.local === true) return localLogin(options.node);
   const target = await resolveConnectionTarget(context, config, options).catch((error: unknown) => {
     if (!(error instanceof CommandFailed) || options.node !== undefined) throw error;
-    throw new CommandFailed(error.exitCode, error.code, `${error.message}\nHint: ${localHint(context, config, null)}`);
+    throw new CommandFailed(
+      error.exitCode,
+      error.code,
+      `${error.message}\n${hintLine(localHint(context, config, null))}`,
+    );
   });
   const alternative = localHint(context, config, target.status, options.node);
   if (options.user !== undefined) return { uri: target.uri, password: null, alternative };
@@ -136,7 +140,7 @@ async function chooseLogin(
 
 function withPasswordHint(hint: string): string {
   if (inKubernetes()) return hint;
-  return `on a node, sudo quorate password prints the password of the superuser\nHint: ${hint}`;
+  return `on a node, sudo quorate password prints the password of the superuser\n${hintLine(hint)}`;
 }
 
 function rejectConflictWithLocal({ local, restored, preferStandby, user }: PsqlOptions): void {
@@ -146,20 +150,18 @@ function rejectConflictWithLocal({ local, restored, preferStandby, user }: PsqlO
   throw new CommandFailed(
     EXIT.usage,
     "conflicting_arguments",
-    `--local cannot be used together with ${other}: it always connects to this host's node as a superuser. Hint: ` +
-      "omit one of the two options.",
+    `--local cannot be used together with ${other}: it always connects to this host's node as a superuser`,
+    { hint: "omit one of the two options" },
   );
 }
 
 /** Detects a query passed with `-c`, as in psql, where quorate expects a configuration file. */
 function rejectQueryAsConfig(config: string): void {
   if (!/\s/.test(config) || existsSync(config)) return;
-  throw new RejectedWord(
-    config,
-    "file_not_found",
-    `configuration file ${JSON.stringify(config)} does not exist. Hint: -c specifies the configuration; pass ` +
-      "psql options after --, as in quorate psql -- -c '...'",
-  );
+  throw new RejectedWord(config, "file_not_found", `configuration file ${JSON.stringify(config)} does not exist`, {
+    hint: "-c specifies the configuration; pass psql options after --, as in quorate psql -- -c '...'",
+    layout: "open",
+  });
 }
 
 /** The psql arguments, with the database and user extracted. The leader's URI would silently override those two. */

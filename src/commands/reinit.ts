@@ -9,7 +9,7 @@ import { addOutputOption, type CommonOptions, requireConfig } from "../cli/argum
 import type { CliContext } from "../cli/context.js";
 import { reportOutcome } from "../cli/operation.js";
 import type { NodeConfig } from "../config/cluster_config.js";
-import { errorCodeOf } from "../core/failure.js";
+import { errorCodeOf, withHint } from "../core/failure.js";
 import type { ReinitJson } from "../json_output/operation_schemas.js";
 import { CLONE_SOURCES, type RequestedSource } from "../platform/requested_source.js";
 
@@ -80,14 +80,16 @@ export function registerReinit(ports: NodeDataPorts) {
 function formatResult(json: ReinitJson, node: NodeConfig, { from }: ReinitOptions): string {
   const { refusal, dry_run, leader, streams, next_step, took_ms, keeps_data, kept } = json;
   if (refusal !== null)
-    return `refused, the data of ${node.id} is unchanged: ${refusal.reason}. Hint: ${refusal.next_step}`;
+    return withHint(`refused, the data of ${node.id} is unchanged: ${refusal.reason}`, refusal.next_step, "open");
   if (dry_run)
-    return (
+    return withHint(
       `dry run: the data of ${node.id} in ${node.data_dir} would be ${keeps_data ? "set aside" : "deleted"} and cloned from ` +
-      `${describeSource(node, from, leader)}; nothing was changed${next_step === null ? "" : `. Hint: ${next_step}`}`
+        `${describeSource(node, from, leader)}; nothing was changed`,
+      next_step ?? undefined,
+      "open",
     );
   const oldData =
     kept === undefined ? "was deleted" : `is kept in ${kept}, because it may have commits that ${leader} lacks`;
-  if (!streams) return `the data of ${node.id} ${oldData}. Hint: ${next_step}`;
+  if (!streams) return withHint(`the data of ${node.id} ${oldData}`, next_step ?? undefined, "open");
   return `${node.id} is streaming from ${leader} again (took ${took_ms} ms)${keeps_data ? `; its old data ${oldData}` : ""}`;
 }

@@ -25,6 +25,7 @@ import { printResult } from "../cli/output/render.js";
 import { openCluster } from "../cli/query.js";
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { isOnThisHost } from "../config/hosts.js";
+import { withHint } from "../core/failure.js";
 import { type NodeReloadResult, reloadAll } from "../features/reload/rolling_reload.js";
 import type { ReloadAllJson, ReloadJson } from "../json_output/operation_schemas.js";
 
@@ -151,7 +152,7 @@ function differingFilesWarning({ file, automatic }: ClusterConfig, nodes: readon
       ? "each node applies its own file automatically once that has changed"
       : "quorate config diff prints the commands to copy this file; quorate config apply FILE distributes only its " +
         "PostgreSQL settings";
-  return `the local ${file} differs from the file on ${nodes.join(", ")}. Hint: ${hint} (warning)`;
+  return withHint(`the local ${file} differs from the file on ${nodes.join(", ")}`, `${hint} (warning)`, "open");
 }
 
 function formatResult({ node, pending, postgres_restarted, refusal, reason }: ReloadJson): string {
@@ -161,7 +162,11 @@ function formatResult({ node, pending, postgres_restarted, refusal, reason }: Re
   const pendingNote =
     pending.length === 0
       ? ""
-      : `\npending restart: ${formatPendingSettings(pending)}. Hint: run quorate restart ${node} --pending`;
+      : withHint(
+          `\npending restart: ${formatPendingSettings(pending)}`,
+          `run quorate restart ${node} --pending`,
+          "open",
+        );
   return `${node} reloaded its configuration; ${postgres}${pendingNote}`;
 }
 

@@ -107,12 +107,12 @@ async function runUntilStopped(
   const actionBySignal = { SIGTERM: onSigterm, SIGHUP: "hand_over", SIGINT: "fence" } as const;
   await sidecar.stop("signal" in end ? actionBySignal[end.signal] : "fence").catch((error: NodeJS.ErrnoException) => {
     if (!DISK_FAILURES.has(error.code ?? "")) throw error;
-    const cause = "reason" in end ? ` The sidecar was stopping because ${end.reason}.` : "";
+    const cause = "reason" in end ? `. The sidecar was stopping because ${end.reason}` : "";
     throw new CommandFailed(
       EXIT.failed,
       "shutdown_failed",
-      `could not shut the sidecar down cleanly: ${error.message}.${cause} ` +
-        "Hint: check whether PostgreSQL is still running, and check the disk of data_dir (dmesg).",
+      `could not shut the sidecar down cleanly: ${error.message}${cause}`,
+      { hint: "check whether PostgreSQL is still running, and check the disk of data_dir (dmesg)" },
     );
   });
   if ("reason" in end)

@@ -100,11 +100,9 @@ function requireProxyNames({ san = [], renew }: InitOptions): readonly string[] 
     (name) => (isIP(name) === 0 || name.includes("%")) && !/^(\*\.)?[\w-]+(\.[\w-]+)*$/.test(name),
   );
   if (invalid !== undefined)
-    throw new CommandFailed(
-      EXIT.usage,
-      "invalid_argument",
-      `invalid name ${JSON.stringify(invalid)} in --san. Hint: specify a host name or IP address, without a port.`,
-    );
+    throw new CommandFailed(EXIT.usage, "invalid_argument", `invalid name ${JSON.stringify(invalid)} in --san`, {
+      hint: "specify a host name or IP address, without a port",
+    });
   // An existing certificate would be kept without the names.
   if (san.length > 0 && renew !== true)
     throw new CommandFailed(EXIT.usage, "invalid_argument", "--san requires --renew");

@@ -22,6 +22,7 @@ import { printResult } from "../cli/output/render.js";
 import { processTerminal } from "../cli/output/terminal.js";
 import type { ClusterConfig } from "../config/cluster_config.js";
 import { isLoopback } from "../config/hosts.js";
+import { hintLine } from "../core/failure.js";
 
 const EXAMPLES = `
 Examples:
@@ -36,9 +37,10 @@ loopback is reached without TLS, and verifies the server itself.
 The timeouts follow timings.detect. On Kubernetes, --proxy and --pgbouncer take the address of a Service.
 Exit codes: 0 success, 1 the cluster is not bootstrapped yet, 3 no sidecar responded.`;
 
-const DRIVER_HINT =
-  "Hint: this URI has no timeouts, so a client can hang after a host crash. For an application, add --driver with " +
-  `one of: ${CLIENT_NAMES.join(", ")}.`;
+const DRIVER_HINT = hintLine(
+  "this URI has no timeouts, so a client can hang after a host crash. For an application, add --driver with one " +
+    `of: ${CLIENT_NAMES.join(", ")}.`,
+);
 
 interface UriOptions extends CommonOptions, ClientOptions, VerificationOptions {
   readonly driver?: ClientName;
@@ -97,7 +99,10 @@ async function printUri(context: CliContext, options: UriOptions, isTty: boolean
   if (isTty && driver === undefined) writeLines(context.stderr, DRIVER_HINT);
   // No client runs in a database pod.
   if (tls !== null && options.caFile === undefined && (isTty || config.kubernetes !== undefined))
-    writeLines(context.stderr, `Hint: the client needs a copy of ${tls.caFile}. To print another path, add --ca-file.`);
+    writeLines(
+      context.stderr,
+      hintLine(`the client needs a copy of ${tls.caFile}. To print another path, add --ca-file.`),
+    );
 }
 
 async function verification(config: ClusterConfig, options: UriOptions): Promise<Verification | null> {

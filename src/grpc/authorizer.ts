@@ -1,3 +1,4 @@
+import { withHint } from "../core/failure.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
 import { inKubernetes } from "../platform/deployment.js";
 import { describeNodeMismatch, type Identity, identityOf } from "../platform/tls/identity.js";
@@ -29,14 +30,15 @@ export interface AuthorizerOptions {
 export const GONE = "connection was closed";
 
 /** Pooler certificates are deployed on application hosts, so they have minimal privileges. */
-const POOLER_ONLY =
-  "permission denied: a pooler certificate can only be used to request routing information. Hint: use a member " +
-  "or administrator certificate.";
+const POOLER_ONLY = withHint(
+  "permission denied: a pooler certificate can only be used to request routing information",
+  "use a member or administrator certificate",
+);
 
 export function notMemberMessage(node: NodeId): string {
-  return (
-    `permission denied: the certificate was issued to ${node}, which is not a member. Hint: use a member or ` +
-    "administrator certificate."
+  return withHint(
+    `permission denied: the certificate was issued to ${node}, which is not a member`,
+    "use a member or administrator certificate",
   );
 }
 
@@ -83,8 +85,11 @@ export class Authorizer {
     if (role === "configured" && admits?.(identity.node) === true) return undefined;
     const reason =
       role === "witness"
-        ? `permission denied: the certificate was issued to ${identity.node}, a witness, which cannot run ` +
-          "administrative commands. Hint: run the command on a data node, or use an administrator certificate."
+        ? withHint(
+            `permission denied: the certificate was issued to ${identity.node}, a witness, which cannot run ` +
+              "administrative commands",
+            "run the command on a data node, or use an administrator certificate",
+          )
         : notMemberMessage(identity.node);
     rejections.record(`an administrative request from ${identity.node}`, reason);
     return reason;
@@ -99,11 +104,11 @@ export class Authorizer {
     if (identity.kind !== "node") return undefined;
     const role = membership(identity.node);
     if (role === "member" || role === "witness") return undefined;
-    const reason =
-      `permission denied: the certificate was issued to ${identity.node}, which is not a member. Hint: ` +
-      (inKubernetes()
-        ? "mount the pooler's TLS Secret."
-        : "create a pooler certificate with quorate tls init --pooler.");
+    const reason = withHint(
+      `permission denied: the certificate was issued to ${identity.node}, which is not a member`,
+      inKubernetes() ? "mount the pooler's TLS Secret." : "create a pooler certificate with quorate tls init --pooler.",
+      "open",
+    );
     rejections.record(`a pooler on ${identity.node}`, reason);
     return reason;
   }

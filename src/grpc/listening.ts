@@ -1,5 +1,6 @@
 import { statSync } from "node:fs";
 import type { Server } from "node:net";
+import { Failure } from "../core/failure.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
 import { formatHostPort } from "../platform/host_port.js";
 import type { ChannelTarget } from "./channel.js";
@@ -62,25 +63,21 @@ export function isLocal(host: string): boolean {
 export function listenError(failure: unknown, host: string, port: number, self: NodeId): Error {
   const cause = failure instanceof Error ? failure.message : String(failure);
   if (cause.includes("EADDRINUSE")) {
-    return new Error(
-      `could not listen on port ${port} for ${self}: address already in use. Hint: stop the process that uses ` +
-        `the port (possibly another sidecar of ${self}), or set another \`port\`.`,
-      { cause: failure },
-    );
+    return new Failure("LISTEN_FAILED", `could not listen on port ${port} for ${self}: address already in use`, {
+      hint: `stop the process that uses the port (possibly another sidecar of ${self}), or set another \`port\``,
+      cause: failure,
+    });
   }
   if (cause.includes("EACCES")) {
-    return new Error(
-      `could not listen on port ${port} for ${self}: permission denied. Hint: set a \`port\` above 1023.`,
-      { cause: failure },
-    );
-  }
-  return new Error(
-    `could not listen on ${formatHostPort(host, port)} for ${self}: ${cause}. Hint: check the node's \`host\` and ` +
-      `\`port\`.`,
-    {
+    return new Failure("LISTEN_FAILED", `could not listen on port ${port} for ${self}: permission denied`, {
+      hint: "set a `port` above 1023",
       cause: failure,
-    },
-  );
+    });
+  }
+  return new Failure("LISTEN_FAILED", `could not listen on ${formatHostPort(host, port)} for ${self}: ${cause}`, {
+    hint: "check the node's `host` and `port`",
+    cause: failure,
+  });
 }
 
 /** Where a command connects to a sidecar. */

@@ -32,8 +32,12 @@ export async function createClusterDir(requestedDir: string | undefined): Promis
   if (readEntry(process.pid) === null)
     throw new Failure(
       "unsupported_platform",
-      "could not create a local cluster: it requires Linux with /proc to find and stop its processes. Hint: use a " +
-        "Linux container or virtual machine, or start a cluster with Docker Compose (docs/installation/docker.md).",
+      "could not create a local cluster: it requires Linux with /proc to find and stop its processes",
+      {
+        hint:
+          "use a Linux container or virtual machine, or start a cluster with Docker Compose " +
+          "(docs/installation/docker.md)",
+      },
     );
   const dir = await realpath(requestedDir === undefined ? await createTempDir() : await createEmptyDir(requestedDir));
   const paths = clusterPathsAt(dir);
@@ -59,11 +63,11 @@ async function createEmptyDir(requestedDir: string): Promise<string> {
   const dir = resolve(requestedDir);
   await mkdir(dir, { recursive: true });
   if ((await readdir(dir)).length > 0)
-    throw new Failure(
-      "directory_not_empty",
-      `directory ${dir} is not empty. Hint: choose another directory with --dir, or, if it holds a demo started ` +
-        `with --keep, run \`quorate demo stop --dir ${dir}\`.`,
-    );
+    throw new Failure("directory_not_empty", `directory ${dir} is not empty`, {
+      hint:
+        "choose another directory with --dir, or, if it holds a demo started with --keep, run `quorate demo " +
+        `stop --dir ${dir}\``,
+    });
   return dir;
 }
 
@@ -74,8 +78,8 @@ async function requireSearchable(dir: string): Promise<void> {
     if (((await stat(path)).mode & OTHERS_EXECUTE) === 0)
       throw new Failure(
         "directory_not_accessible",
-        `directory ${path} is not accessible to the unprivileged user that PostgreSQL must run as. Hint: choose ` +
-          "another directory with --dir, or set TMPDIR.",
+        `directory ${path} is not accessible to the unprivileged user that PostgreSQL must run as`,
+        { hint: "choose another directory with --dir, or set TMPDIR" },
       );
     if (path === dirname(path)) return;
   }
@@ -85,18 +89,16 @@ async function requireSearchable(dir: string): Promise<void> {
 export async function findClusterDir(dir: string): Promise<ClusterPaths> {
   const path = await realpath(resolve(dir)).catch(() => null);
   if (path === null)
-    throw new Failure(
-      "directory_not_found",
-      `demo directory ${resolve(dir)} does not exist. Hint: specify the directory that \`quorate demo --keep\` ` +
-        "printed; without --keep, the directory is removed.",
-    );
+    throw new Failure("directory_not_found", `demo directory ${resolve(dir)} does not exist`, {
+      hint: "specify the directory that `quorate demo --keep` printed; without --keep, the directory is removed",
+    });
   const paths = clusterPathsAt(path);
   const text = await readFile(paths.marker, "utf8").catch(() => "");
   if (!text.includes(MARKER_SCHEMA))
     throw new Failure(
       "not_a_demo_directory",
-      `${path} is not a demo directory: ${MARKER} is missing; nothing was changed. Hint: specify the directory ` +
-        `that \`quorate demo --keep\` printed.`,
+      `${path} is not a demo directory: ${MARKER} is missing; nothing was changed`,
+      { hint: "specify the directory that `quorate demo --keep` printed" },
     );
   return paths;
 }

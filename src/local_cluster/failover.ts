@@ -106,7 +106,7 @@ function rejoinOf(status: LocalStatus, { old_leader, term }: Failover): LocalSta
 export function leaderOf(status: LocalStatus): LocalStatusNode {
   const leader = status.nodes.find(({ id }) => id === status.leader);
   if (leader === undefined)
-    throw new Failure("demo_failed", "cluster status shows no leader. Hint: check the sidecar logs.");
+    throw new Failure("demo_failed", "cluster status shows no leader", { hint: "check the sidecar logs" });
   return leader;
 }
 

@@ -2,6 +2,7 @@ import { randomInt } from "node:crypto";
 import { createSocket, type Socket } from "node:dgram";
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:net";
+import { Failure } from "../core/failure.js";
 
 const HOST = "127.0.0.1";
 const LOWEST = 10_240;
@@ -24,9 +25,10 @@ export async function freePorts(count: number): Promise<readonly number[]> {
   const ports: number[] = [];
   for (let tries = 0; ports.length < count; tries++) {
     if (tries > count * TRIES_PER_PORT)
-      throw new Error(
-        `could not find ${count} free ports on ${HOST} between ${LOWEST} and ${highest}. Hint: check which ` +
-          "processes listen in that range.",
+      throw new Failure(
+        "FREE_PORTS_FAILED",
+        `could not find ${count} free ports on ${HOST} between ${LOWEST} and ${highest}`,
+        { hint: "check which processes listen in that range" },
       );
     const port = randomInt(LOWEST, highest);
     // Reserve first: probing the TCP port could otherwise make another cluster's node fail to bind it.

@@ -1,5 +1,6 @@
 import { createWriteStream, type WriteStream } from "node:fs";
 import { finished } from "node:stream/promises";
+import { Failure } from "../core/failure.js";
 
 /**
  * `acked`: the server acknowledged the row. `refused`: the row must not exist. `unknown`: the row may or may not exist.
@@ -68,6 +69,8 @@ export class Ledger {
       this.#broken ??= error;
     });
     if (this.#broken !== null)
-      throw new Error(`could not write the ledger: ${this.#broken.message}. Hint: check free disk space.`);
+      throw new Failure("LEDGER_FAILED", `could not write the ledger: ${this.#broken.message}`, {
+        hint: "check free disk space",
+      });
   }
 }

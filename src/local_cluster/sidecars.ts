@@ -2,6 +2,7 @@ import { closeSync, existsSync, openSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { Failure } from "../core/failure.js";
 import { requireChild } from "../platform/process/start_child.js";
 import type { ClusterPaths } from "./cluster_dir.js";
 import { readEntry } from "./proc_files.js";
@@ -21,7 +22,7 @@ export function quorateCommand(): string {
   const above = ["..", "../.."].map((path) => fileURLToPath(new URL(path, import.meta.url)));
   const root = above.find((dir) => existsSync(join(dir, "package.json"))) ?? "";
   const built = join(root, "dist/main.js");
-  if (!existsSync(built)) throw new Error(`${built} does not exist. Hint: run \`npm run build\`.`);
+  if (!existsSync(built)) throw new Failure("NOT_BUILT", `${built} does not exist`, { hint: "run `npm run build`" });
   return join(root, "bin/quorate.js");
 }
 

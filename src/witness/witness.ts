@@ -3,6 +3,7 @@
  * `postgres/local_postgres.ts`, it performs the core's actions one at a time. It rejects those that require a database.
  */
 
+import { withHint } from "../core/failure.js";
 import type { OpId, PostgresAction, PostgresReport } from "../core/messages/postgres.js";
 import type { StartupData } from "../core/messages/postgres_facts.js";
 import type { PostgresPort } from "../core/ports.js";
@@ -305,8 +306,11 @@ export class Witness implements PostgresPort {
     } catch (error) {
       if (this.unreadableRulesets !== wal.storedRulesets.text)
         this.options.warn(
-          "could not parse the rulesets (members and durability policy) in the WAL of this witness, so it cannot " +
-            "take part in a leader election. Hint: upgrade Quorate on this node if the leader runs a newer version.",
+          withHint(
+            "could not parse the rulesets (members and durability policy) in the WAL of this witness, so it cannot " +
+              "take part in a leader election",
+            "upgrade Quorate on this node if the leader runs a newer version",
+          ),
           error,
         );
       this.unreadableRulesets = wal.storedRulesets.text;

@@ -3,6 +3,7 @@
  * @module-tag wording
  */
 import * as ts from "typescript/ast";
+import { hintLine } from "../../src/core/failure.js";
 import { isHelp, textOf } from "./host_advice.js";
 import type { Source } from "./sources.js";
 import { lineOf, parse } from "./syntax_tree.js";
@@ -32,7 +33,7 @@ const EXECUTED =
 
 const HINT_NAME = /^(next|nextStep|next_step|\w*[hH]int|\w*HINT)$/;
 /** Functions that take a message and its hint. */
-const TAKES_HINT = /^(MigrationRefused|makeRefusal|addBlocker|note|stop)$/;
+const TAKES_HINT = /^(MigrationRefused|withHint|hintLine|newRefusal|makeRefusal|addBlocker|note|stop)$/;
 
 /** A query that computes a hint for a migration's source, and does not name that server. */
 const COMPUTED_HINT = /[\s(]'(alter|grant|revoke) [^']*'[^\n]* as next\b/;
@@ -61,7 +62,7 @@ export function findSqlAdvice(sources: readonly Source[]): readonly string[] {
       if (ts.isTaggedTemplateExpression(node) && node.tag.getText() === "sql") return;
       const words = textOf(node) ?? "";
       const isExecuted = EXECUTED.test(words) && !isHint(node);
-      const statement = (isExecuted ? COMPUTED_HINT : STATEMENT).exec(words)?.[0];
+      const statement = (isExecuted ? COMPUTED_HINT : STATEMENT).exec(isHint(node) ? hintLine(words) : words)?.[0];
       if (statement === undefined) return isExecuted ? undefined : node.forEachChild(visit);
       if (isHelp(node) || NO_ADVICE.some(([where, pattern]) => where === path && pattern.test(words))) return;
       violations.push(`${path}:${lineOf(node)}: ${statement.trim()}`);

@@ -1,5 +1,6 @@
 /** What the status shows about the home region. */
 
+import { withHint } from "../../core/failure.js";
 import { regionOf } from "../../core/ruleset/regions.js";
 import type { StatusJson } from "../../json_output/schemas.js";
 
@@ -26,15 +27,19 @@ export function homeWarnings(status: StatusJson): string[] {
   const { home, previous_home: previous } = ruleset.regions;
   if (previous !== null)
     return [
-      `the switch from region ${previous} to ${home} is not complete, so elections may need both regions. Hint: ` +
-        `complete it with \`quorate switchover --region ${home}\`, or go back with \`--region ${previous}\`.`,
+      withHint(
+        `the switch from region ${previous} to ${home} is not complete, so elections may need both regions`,
+        `complete it with \`quorate switchover --region ${home}\`, or go back with \`--region ${previous}\``,
+      ),
     ];
   const region = memberRegion(status, leader);
   const active = activeMembers(status).map(({ id }) => id);
   if (region === home || !possibleLeadersIn(status, home).some(({ id }) => active.includes(id))) return [];
   const stay = region === null ? "" : `, or make its region the home with \`--region ${region}\``;
   return [
-    `leader ${leader} is outside home region ${home}. Hint: move it back with \`quorate switchover --region ` +
-      `${home}\`${stay}.`,
+    withHint(
+      `leader ${leader} is outside home region ${home}`,
+      `move it back with \`quorate switchover --region ${home}\`${stay}`,
+    ),
   ];
 }

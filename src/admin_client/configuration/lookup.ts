@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { selectNode } from "../../config/select_node.js";
+import { withHint } from "../../core/failure.js";
 import type { AdminContext } from "../context.js";
 import { CommandFailed, EXIT, RejectedWord } from "../errors.js";
 
@@ -45,8 +46,12 @@ export function otherInstalledConfig(file: string, directory: string = SYSTEM_CO
 export function missingConfigMessage(file: string, { env }: Pick<AdminContext, "env">): string | null {
   if (file !== CONFIG_FILE_NAMES[0] || existsSync(file) || findConfig(env) !== null) return null;
   return [
-    `could not find a configuration file: no ${CONFIG_FILE_NAMES.join(" or ")} in ${resolve(".")} or ${SYSTEM_CONFIG_DIR}. Hint: ` +
+    withHint(
+      `could not find a configuration file: no ${CONFIG_FILE_NAMES.join(" or ")} in ${resolve(".")} or ` +
+        `${SYSTEM_CONFIG_DIR}`,
       "specify the file with -c FILE or QUORATE_CONFIG, or create one, for example:",
+      "open",
+    ),
     "  cluster: shop",
     "  nodes: { n1: 10.0.0.1, n2: 10.0.0.2, n3: 10.0.0.3 }",
     "  policy: majority",
@@ -58,7 +63,7 @@ export function requireNodeByName({ file, nodes }: ClusterConfig, id: string): N
   const node = nodes.find((entry) => entry.id === id);
   if (node !== undefined) return node;
   const names = nodes.map((entry) => entry.id).join(", ");
-  throw new RejectedWord(id, "unknown_node", `node ${id} is not listed in ${file}. Hint: use one of ${names}.`);
+  throw new RejectedWord(id, "unknown_node", `node ${id} is not listed in ${file}`, { hint: `use one of ${names}` });
 }
 
 /**

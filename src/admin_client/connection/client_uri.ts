@@ -41,11 +41,9 @@ export async function requireCluster(
   const { uri } = status;
   if (uri !== null) return { ...status, uri };
   const detail = status.blocked === null ? "" : ` (${status.blocked.reason})`;
-  throw new CommandFailed(
-    EXIT.failed,
-    "not_bootstrapped",
-    `the cluster has not been bootstrapped yet${detail}. Hint: run quorate status.`,
-  );
+  throw new CommandFailed(EXIT.failed, "not_bootstrapped", `the cluster has not been bootstrapped yet${detail}`, {
+    hint: "run quorate status",
+  });
 }
 
 /** The URI of one node, built from the configuration. Works without a sidecar. */
@@ -152,8 +150,8 @@ export async function resolveConnectionTarget(
       throw new CommandFailed(
         EXIT.failed,
         "node_is_witness",
-        `cannot connect to ${node.id}: a witness does not run PostgreSQL. Hint: omit --node to connect to the ` +
-          "leader.",
+        `cannot connect to ${node.id}: a witness does not run PostgreSQL`,
+        { hint: "omit --node to connect to the leader" },
       );
     return { uri: nodeUri(node, options), node, status: null };
   }

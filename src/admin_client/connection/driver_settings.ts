@@ -306,11 +306,9 @@ function rails(to: Destination): Lines {
 export function requireProxy(to: Destination, reason: string): Address {
   const [address] = to.addresses;
   if (!isDirect(to) && address !== undefined) return address;
-  throw new CommandFailed(
-    EXIT.usage,
-    "driver_needs_proxy",
-    `${reason}. Hint: connect through PgBouncer or HAProxy, and specify its address with --pgbouncer or --proxy.`,
-  );
+  throw new CommandFailed(EXIT.usage, "driver_needs_proxy", reason, {
+    hint: "connect through PgBouncer or HAProxy, and specify its address with --pgbouncer or --proxy",
+  });
 }
 
 function nodePostgres(to: Destination): Lines {

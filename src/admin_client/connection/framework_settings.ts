@@ -50,8 +50,8 @@ function graphileWorker(to: Destination): Lines {
   throw new CommandFailed(
     EXIT.usage,
     "driver_needs_session",
-    "Graphile Worker uses LISTEN, which PgBouncer's transaction mode does not support. Hint: connect through HAProxy, " +
-      "and specify its address with --proxy.",
+    "Graphile Worker uses LISTEN, which PgBouncer's transaction mode does not support",
+    { hint: "connect through HAProxy, and specify its address with --proxy" },
   );
 }
 

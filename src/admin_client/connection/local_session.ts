@@ -67,7 +67,8 @@ export async function openLocalSession(
     throw new CommandFailed(
       EXIT.failed,
       "node_is_witness",
-      `cannot connect to ${node.id}: a witness does not run PostgreSQL. Hint: run the command on a data node.`,
+      `cannot connect to ${node.id}: a witness does not run PostgreSQL`,
+      { hint: "run the command on a data node" },
     );
   const status = await statusIfAvailable(context, config);
   const warn = (text: string) => writeLines(context.stderr, `warning: ${text}`);
@@ -115,7 +116,7 @@ async function statusIfAvailable(context: AdminContext, config: ClusterConfig): 
 
 function loginFailed(id: string, { kind, detail }: Failure): CommandFailed {
   const failed = (code: string, reason: string, hint: string) =>
-    new CommandFailed(EXIT.failed, code, `could not connect to ${id}: ${reason} (${detail}). Hint: ${hint}`);
+    new CommandFailed(EXIT.failed, code, `could not connect to ${id}: ${reason} (${detail})`, { hint, layout: "open" });
   switch (kind) {
     case "not_local":
       return failed("node_not_local", "the node is not on this host", localCommand(id));

@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import { withHint } from "../../core/failure.js";
 import { PASSWORD_NOT_KNOWN } from "../../core/messages/unmanaged.js";
 import { inKubernetes } from "../../platform/deployment.js";
 import { type AdminContext, writeLines } from "../context.js";
@@ -30,8 +31,8 @@ export async function readSuperuserPassword(context: AdminContext, node: NodeCon
     throw new CommandFailed(
       EXIT.failed,
       "node_is_witness",
-      `${node.id} is a witness and does not store the superuser password. Hint: run the command on a node that ` +
-        "runs PostgreSQL.",
+      `${node.id} is a witness and does not store the superuser password`,
+      { hint: "run the command on a node that runs PostgreSQL" },
     );
   const { path, superuserPassword: password } = await readStoredCredentials(context, node);
   if (password === PASSWORD_NOT_KNOWN)
@@ -39,15 +40,17 @@ export async function readSuperuserPassword(context: AdminContext, node: NodeCon
       EXIT.failed,
       "password_not_managed",
       "the superuser password is not managed by Quorate: it was left unchanged by an adoption or by --forget, and " +
-        "may be unset. Hint: enter it in quorate password --accept, or replace it with quorate password --rotate " +
-        `superuser. ${inKubernetes() ? "On the leader's pod" : "On the leader's host"}, quorate psql needs no password.`,
+        "may be unset",
+      {
+        hint:
+          "enter it in quorate password --accept, or replace it with quorate password --rotate superuser. " +
+          `${inKubernetes() ? "On the leader's pod" : "On the leader's host"}, quorate psql needs no password`,
+      },
     );
   if (typeof password === "string") return password;
-  throw new CommandFailed(
-    EXIT.failed,
-    "password_not_generated",
-    `${path} does not contain a superuser password yet. Hint: try again when the cluster has a leader.`,
-  );
+  throw new CommandFailed(EXIT.failed, "password_not_generated", `${path} does not contain a superuser password yet`, {
+    hint: "try again when the cluster has a leader",
+  });
 }
 
 /**
@@ -81,11 +84,14 @@ async function firstReadablePassword(
 
 function describeReadError({ code, message }: NodeJS.ErrnoException, path: string, id: string): string {
   if (code === "EACCES" || code === "EPERM")
-    return `could not read ${path}: permission denied. Hint: run the command as ${inKubernetes() ? "" : "root (sudo) or as "}the sidecar's user.`;
+    return withHint(
+      `could not read ${path}: permission denied`,
+      `run the command as ${inKubernetes() ? "" : "root (sudo) or as "}the sidecar's user`,
+    );
   if (code === "ENOENT")
-    return (
-      `${path} does not exist: node ${id} has never run on this host. Hint: run the command on a host of the ` +
-      "cluster."
+    return withHint(
+      `${path} does not exist: node ${id} has never run on this host`,
+      "run the command on a host of the cluster",
     );
   return `could not read ${path}: ${code ?? message}`;
 }
@@ -125,8 +131,8 @@ export async function restoreSuperuserPassword(
   throw new CommandFailed(
     EXIT.refused,
     "not_leader",
-    `could not restore the superuser password: ${node.id} is not the leader. Hint: run this command on the ` +
-      "leader's host, which quorate status shows.",
+    `could not restore the superuser password: ${node.id} is not the leader`,
+    { hint: "run this command on the leader's host, which quorate status shows" },
   );
 }
 
@@ -141,9 +147,12 @@ export async function warnIfPasswordRejected(
   const otherCause = /\P{ASCII}/u.test(password) ? ", or Quorate 0.5.0 or older hashed it differently from libpq" : "";
   writeLines(
     stderr,
-    "warning: PostgreSQL rejects this password: the superuser role was changed with SQL, for example by " +
-      `restoring a dump of another server${otherCause}. Hint: enter the new password in quorate password --accept, or restore this one by running ` +
-      `${onLeader("quorate password --restore")}.`,
+    withHint(
+      "warning: PostgreSQL rejects this password: the superuser role was changed with SQL, for example by restoring " +
+        `a dump of another server${otherCause}`,
+      "enter the new password in quorate password --accept, or restore this one by running " +
+        `${onLeader("quorate password --restore")}`,
+    ),
   );
 }
 

@@ -2,9 +2,11 @@
  * A local proxy between psql and the nodes that permits no password authentication method other than SCRAM. Before
  * version 16, psql has no `require_auth` and sends the cleartext password to any server that requests it.
  */
+
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
+import { withHint } from "../../core/failure.js";
 import { splitHostPort } from "../../platform/host_port.js";
 import { hostResolver, socketLookup } from "../../platform/host_resolver.js";
 import { abortAfter } from "../../platform/polling.js";
@@ -90,7 +92,10 @@ async function proxyConnection(psql: Socket, address: string, open: () => Promis
     }
     psql.unpipe(postgres);
     postgres.destroy();
-    const hint = "only SCRAM is allowed. Hint: check the address, or use scram-sha-256 in that server's pg_hba.conf.";
+    const hint = withHint(
+      "only SCRAM is allowed",
+      "check the address, or use scram-sha-256 in that server's pg_hba.conf",
+    );
     psql.end(
       errorResponse(
         NOT_AUTHORIZED,

@@ -37,8 +37,9 @@ export async function serverVerification(
   throw new CommandFailed(
     EXIT.usage,
     "ca_file_required",
-    `could not determine the CA of the server's certificate: with ${config.file}, PostgreSQL does not present that of ` +
-      "`tls`. Hint: specify the CA with --ca-file, or --sslmode prefer to leave the server unverified.",
+    `could not determine the CA of the server's certificate: with ${config.file}, PostgreSQL does not present ` +
+      "that of `tls`",
+    { hint: "specify the CA with --ca-file, or --sslmode prefer to leave the server unverified" },
   );
 }
 
@@ -55,7 +56,7 @@ export async function clusterCaFile({ file, nodes }: ClusterConfig): Promise<str
   throw new CommandFailed(
     EXIT.usage,
     "ca_file_required",
-    `could not find the CA of ${file} at ${candidates.join(" or ")}. Hint: specify its path with --ca-file, or the ` +
-      "installed configuration with -c.",
+    `could not find the CA of ${file} at ${candidates.join(" or ")}`,
+    { hint: "specify its path with --ca-file, or the installed configuration with -c" },
   );
 }

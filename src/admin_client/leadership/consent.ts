@@ -1,5 +1,6 @@
 /** Asks the operator before a planned leader change loses something: docs/operations/takeover-checks.md#consent */
 
+import { withHint } from "../../core/failure.js";
 import { unfitHint } from "../../core/messages/takeover.js";
 import { isSoleSlotProblem } from "../../core/view/slot_loss.js";
 import type { Refusal } from "../../json_output/operation_schemas.js";
@@ -20,9 +21,10 @@ export interface Consent {
   readonly isUnattended?: boolean | undefined;
 }
 
-const SLOTS_NEED_CONSENT =
-  "confirmation required: the leader change would destroy a logical replication slot; nothing was changed. Hint: to " +
-  "accept the loss, add --yes. quorate restart keeps the slot.";
+const SLOTS_NEED_CONSENT = withHint(
+  "confirmation required: the leader change would destroy a logical replication slot; nothing was changed",
+  "to accept the loss, add --yes. quorate restart keeps the slot",
+);
 
 /** Describes the slots that only the leader has. */
 export function slotLosses({ nodes, leader }: StatusJson): string[] {

@@ -1,6 +1,7 @@
 /** Requests a switchover or a failover, and waits for its outcome. */
 
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import { withHint } from "../../core/failure.js";
 import type { HandoverResult } from "../../core/messages/admin_requests.js";
 import type { LeaderTransfer } from "../../core/state/operations.js";
 import { timingsFrom } from "../../core/timings.js";
@@ -83,8 +84,7 @@ function warnOfLeavingHome({ stderr }: AdminContext, status: StatusJson, to: str
   const region = memberRegion(status, to ?? null);
   if (failover !== "automatic" || region === null || region === home) return;
   stderr.write(
-    `${to} is outside home region ${home}, where the next failover returns. Hint: to move the home too, run quorate ` +
-      `switchover --region ${region}.\n`,
+    `${withHint(`${to} is outside home region ${home}, where the next failover returns`, `to move the home too, run quorate switchover --region ${region}`)}\n`,
   );
 }
 
@@ -193,15 +193,16 @@ function selectRecipient(
     throw new CommandFailed(
       EXIT.refused,
       "no_leader",
-      `cannot switch over: there is no leader${term === null ? "" : ` in term ${term}`}. Hint: run quorate ` +
-        "explain to see why, or quorate failover to elect one.",
+      `cannot switch over: there is no leader${term === null ? "" : ` in term ${term}`}`,
+      { hint: "run quorate explain to see why, or quorate failover to elect one" },
     );
   const recipient = config.nodes.find(({ id }) => id === recipientId);
   if (recipient === undefined)
     throw new CommandFailed(
       EXIT.failed,
       "leader_not_in_config",
-      `leader ${recipientId} is not listed in ${config.file}. Hint: add it to the file.`,
+      `leader ${recipientId} is not listed in ${config.file}`,
+      { hint: "add it to the file" },
     );
   return recipient;
 }

@@ -1,6 +1,7 @@
 /** Maintenance mode: makes a node ineligible as leader, and eligible again afterwards. */
 
 import { membersOf, type NodeConfig } from "../../config/cluster_config.js";
+import { hintLine, withHint } from "../../core/failure.js";
 import type { RulesetChangeRequest } from "../../core/messages/admin_requests.js";
 import { ADMIN_CALLS, sendAdminRequest } from "../../grpc/admin_request_client.js";
 import type { StatusJson } from "../../json_output/schemas.js";
@@ -59,11 +60,11 @@ export const beginMaintenance: Step = async (context, cluster, node, options) =>
   const done = isConfiguredEligible(cluster, node)
     ? [
         `${node.id} is in maintenance mode and cannot become leader; ${forecast}`,
-        `Hint: when the work is done, run quorate maintenance ${node.id} --end`,
+        hintLine(`when the work is done, run quorate maintenance ${node.id} --end`),
       ]
     : [
         `${node.id} is configured never to become leader; ${forecast}`,
-        "Hint: you can start the work now; no command is needed afterwards.",
+        hintLine("you can start the work now; no command is needed afterwards."),
       ];
   return { outcome, done };
 };
@@ -118,12 +119,16 @@ async function switchOverFrom(
   if (reply === null) return null;
   const failed = (detail: string): Outcome => ({ ...EMPTY_CHANGE_OUTCOME, asked: id, took_ms: 0, reason: detail });
   if (!reply.ok)
-    return failed(`${id} did not report the outcome of the switchover: ${reply.reason}. Hint: run quorate status.`);
+    return failed(
+      withHint(`${id} did not report the outcome of the switchover: ${reply.reason}`, "run quorate status"),
+    );
   const { ok, leader, refusal, reason: detail } = handoverOutcome(reply.result);
   if (refusal !== null)
     return refused(id, refusal.code, `could not switch over from leader ${id}: ${refusal.reason}`, refusal.next_step);
   if (ok && leader !== id) return { ...EMPTY_CHANGE_OUTCOME, asked: id, took_ms: 0, ok };
-  return failed(`${id} is still the leader: ${detail ?? "no other node was elected"}. Hint: run the command again.`);
+  return failed(
+    withHint(`${id} is still the leader: ${detail ?? "no other node was elected"}`, "run the command again"),
+  );
 }
 
 /** Returns null if interrupted by Ctrl-C. */

@@ -110,8 +110,8 @@ export async function removeData(
     throw new CommandFailed(
       EXIT.failed,
       "data_partly_removed",
-      `could not completely remove the data in ${data_dir}: ${message}. Hint: fix the error and run the command ` +
-        "again.",
+      `could not completely remove the data in ${data_dir}: ${message}`,
+      { hint: "fix the error and run the command again" },
     );
   } finally {
     await locked.lock.release();

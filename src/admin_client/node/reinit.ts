@@ -68,13 +68,16 @@ export async function reinit(request: ReinitRequest): Promise<Outcome> {
     throw new CommandFailed(
       EXIT.usage,
       "data_dir_not_local",
-      `data_dir ${node.data_dir} of ${node.id} is not on this host. Hint: run the command as root on ${node.host}.`,
+      `data_dir ${node.data_dir} of ${node.id} is not on this host`,
+      { hint: `run the command as root on ${node.host}` },
     );
   if (options.from === "backup" && node.backup === undefined)
     throw new CommandFailed(
       EXIT.usage,
       "backup_not_configured",
-      `could not reinitialize ${node.id} from a backup: ${node.witness ? "a witness has no data" : "the configuration has no backup section"}. Hint: omit --from.`,
+      `could not reinitialize ${node.id} from a backup: ` +
+        `${node.witness ? "a witness has no data" : "the configuration has no backup section"}`,
+      { hint: "omit --from" },
     );
   const safety = await checkSafety(request);
   if (safety.refusal !== null) return refused(safety.refusal);
@@ -149,7 +152,8 @@ async function fetchClusterFacts({ config, node, tls }: ReinitRequest) {
     throw new CommandFailed(
       EXIT.unreachable,
       "no_sidecar_answered",
-      `could not reach the sidecar of any other node: ${reasons.join("; ")}. Hint: ${node.id} may have the only copy of the data; run quorate explain.`,
+      `could not reach the sidecar of any other node: ${reasons.join("; ")}`,
+      { hint: `${node.id} may have the only copy of the data; run quorate explain` },
     );
   }
   return clusterFactsOf(responses, node.id);

@@ -2,6 +2,7 @@
  * Controls the systemd unit of the local sidecar. Commands switch to the PostgreSQL user before they touch data, so a
  * small shell keeps root privileges for them. It is bound to one unit and accepts only four commands.
  */
+import { withHint } from "../../core/failure.js";
 import { RootShell } from "../../platform/process/root_shell.js";
 import { readScript } from "../../platform/process/script_file.js";
 
@@ -19,7 +20,7 @@ export class SidecarUnit {
       script: SCRIPT,
       args: [name],
       env: process.env,
-      exitMessage: "the helper process that runs systemctl has exited. Hint: run the command again.",
+      exitMessage: withHint("the helper process that runs systemctl has exited", "run the command again"),
     });
   }
 

@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import { withHint } from "../../core/failure.js";
 import { HOT_STANDBY_SETTINGS, requiresPrimaryFirst } from "../../core/messages/postgres_facts.js";
 import { hasPostgres } from "../../core/status/cluster_state.js";
 import type { Refusal, RestartAllJson, RestartJson } from "../../json_output/operation_schemas.js";
@@ -56,15 +57,19 @@ export async function restartAll(options: RollingRestartOptions): Promise<Restar
       const behind = nodesAwaitingReplay(status, lowered);
       if (behind.length > 0)
         return result(false, behind, {
-          reason: `the lower values have not been replayed on ${behind.join(", ")}. Hint: repeat the command later.`,
+          reason: withHint(
+            `the lower values have not been replayed on ${behind.join(", ")}`,
+            "repeat the command later",
+          ),
         });
       const unreachable = status.nodes
         .filter((node) => hasPostgres(node) && !node.reachable && !restarted.has(node.id))
         .map(({ id }) => id);
       if (unreachable.length === 0) return result(true, []);
-      const reason =
-        `could not determine whether a restart is pending on unreachable nodes: ${unreachable.join(", ")}. Hint: run ` +
-        "quorate status.";
+      const reason = withHint(
+        `could not determine whether a restart is pending on unreachable nodes: ${unreachable.join(", ")}`,
+        "run quorate status",
+      );
       return result(false, unreachable, { reason });
     }
     const refusal = options.force ? null : restartRefusal(status, next);
@@ -72,7 +77,7 @@ export async function restartAll(options: RollingRestartOptions): Promise<Restar
     const node = options.config.nodes.find(({ id }) => id === next);
     if (node === undefined)
       return result(false, left, {
-        reason: `node ${next} is not listed in ${options.config.file}. Hint: add it to the file.`,
+        reason: withHint(`node ${next} is not listed in ${options.config.file}`, "add it to the file"),
       });
     const json = await options.restart(node);
     if (json === null) return result(false, left, { interrupted: true, reason: "interrupted" });

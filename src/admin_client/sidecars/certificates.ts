@@ -2,6 +2,7 @@ import { dirname, join } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { isOnThisHost } from "../../config/hosts.js";
 import { releaseKeyPaths } from "../../config/release_key_paths.js";
+import { hintLine } from "../../core/failure.js";
 import { inKubernetes } from "../../platform/deployment.js";
 import { reissueAdministrator } from "../../platform/tls/administrator.js";
 import { readMaterial, type TlsMaterial, type TlsPaths, type TlsProblem } from "../../platform/tls/material.js";
@@ -21,8 +22,11 @@ export async function requireClientTls(
   config: ClusterConfig,
   node: string | undefined,
   hint = inKubernetes()
-    ? "Hint: commands need a client certificate. Run this one in a database pod, with kubectl exec."
-    : "Hint: commands need a client certificate. Run this one as root on a node, with sudo, or use the `admin` directory that `quorate tls init` creates.",
+    ? hintLine("commands need a client certificate. Run this one in a database pod, with kubectl exec.")
+    : hintLine(
+        "commands need a client certificate. Run this one as root on a node, with sudo, or use the `admin` " +
+          "directory that `quorate tls init` creates.",
+      ),
   ownKeys?: ReleaseKeys,
 ): Promise<TlsMaterial | null> {
   // A witness certificate cannot run administrative commands, so prefer any other.

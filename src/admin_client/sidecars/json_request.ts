@@ -58,11 +58,9 @@ export async function sendJsonRequest<
 ): Promise<Extract<Response, { kind: Kind }>> {
   const reply = await callJsonRpc(cluster, node, rpc, request, deadlineMs, signal);
   if (!reply.ok && reply.unimplemented === true)
-    throw new CommandFailed(
-      EXIT.refused,
-      "old_sidecar",
-      `the sidecar of ${node.id} does not support ${rpc.command}. Hint: upgrade Quorate on ${node.id}.`,
-    );
+    throw new CommandFailed(EXIT.refused, "old_sidecar", `the sidecar of ${node.id} does not support ${rpc.command}`, {
+      hint: `upgrade Quorate on ${node.id}`,
+    });
   if (!reply.ok)
     throw new CommandFailed(EXIT.unreachable, NO_RESPONSE, `request to ${node.id} failed: ${reply.reason}`);
   const response = reply.result;

@@ -46,7 +46,8 @@ export async function writeArchive(path: string, bytes: Buffer): Promise<void> {
     throw new CommandFailed(
       EXIT.failed,
       code === "EEXIST" ? "file_exists" : "report_not_written",
-      `could not write the support bundle: ${reason}. Hint: specify another file with --output FILE.`,
+      `could not write the support bundle: ${reason}`,
+      { hint: "specify another file with --output FILE" },
     );
   }
 }

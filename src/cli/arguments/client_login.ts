@@ -2,6 +2,7 @@
 
 import { writeLines } from "../../admin_client/context.js";
 import { CommandFailed, EXIT } from "../../admin_client/errors.js";
+import { withHint } from "../../core/failure.js";
 import { errorMessage } from "../../platform/errors.js";
 import { redactText } from "../../platform/telemetry/redact.js";
 import type { CliContext } from "../context.js";
@@ -17,7 +18,7 @@ export function warnAboutPassword({ stderr }: CliContext, option: string, value:
   if (redactText(value) === value) return;
   writeLines(
     stderr,
-    `warning: the password in ${option} is visible to all local users in the process list. Hint: ${hint}.`,
+    withHint(`warning: the password in ${option} is visible to all local users in the process list`, hint),
   );
 }
 

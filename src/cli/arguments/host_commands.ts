@@ -45,6 +45,7 @@ export async function refuseHostCommand(name: string, command: Command, context:
   throw new CommandFailed(
     EXIT.refused,
     "not_in_kubernetes",
-    `quorate ${name} cannot be used for a cluster in Kubernetes; nothing was changed. Hint: ${procedure(pod)}`,
+    `quorate ${name} cannot be used for a cluster in Kubernetes; nothing was changed`,
+    { hint: procedure(pod), layout: "open" },
   );
 }

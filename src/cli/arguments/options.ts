@@ -6,6 +6,7 @@ import { CommandFailed, EXIT } from "../../admin_client/errors.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { type LoadOptions, type LoadResult, loadConfig } from "../../config/load.js";
 import { formatProblem } from "../../config/problems.js";
+import { withHint } from "../../core/failure.js";
 import type { CliContext } from "../context.js";
 
 export type OutputFormat = "text" | "json";
@@ -40,9 +41,10 @@ export function untrustedConfigReason(file: string, uid = process.geteuid?.()): 
   if (uid !== 0 || !existsSync(file)) return null;
   const owner = statSync(file).uid;
   if (owner === 0 || statSync(resolve(file, "..")).uid === 0) return null;
-  return (
-    `refusing to use ${resolve(file)} as root: the file is owned by user ID ${owner}. Hint: if you trust the file, ` +
-    `specify it with -c ${file}`
+  return withHint(
+    `refusing to use ${resolve(file)} as root: the file is owned by user ID ${owner}`,
+    `if you trust the file, specify it with -c ${file}`,
+    "open",
   );
 }
 
@@ -74,11 +76,9 @@ export async function requireConfig(
 /** Returns the node given as an argument or with --node, if any. Fails if the two differ. */
 export function nodeArgument(argument: string | undefined, flag: string | undefined): string | undefined {
   if (argument !== undefined && flag !== undefined && argument !== flag)
-    throw new CommandFailed(
-      EXIT.usage,
-      "conflicting_arguments",
-      `conflicting nodes ${argument} and ${flag}. Hint: specify only one node.`,
-    );
+    throw new CommandFailed(EXIT.usage, "conflicting_arguments", `conflicting nodes ${argument} and ${flag}`, {
+      hint: "specify only one node",
+    });
   return argument ?? flag;
 }
 
@@ -88,11 +88,9 @@ export const NODE_OR_CERTIFICATE_HELP = "same as the argument; with an argument,
 export function requireNodeArgument(argument: string | undefined, flag: string | undefined): string {
   const id = argument ?? flag;
   if (id === undefined)
-    throw new CommandFailed(
-      EXIT.usage,
-      "missing_argument",
-      "missing node name. Hint: specify the node after the command.",
-    );
+    throw new CommandFailed(EXIT.usage, "missing_argument", "missing node name", {
+      hint: "specify the node after the command",
+    });
   return id;
 }
 

@@ -2,7 +2,7 @@ import { type Command, InvalidArgumentError, Option } from "commander";
 import { CommandFailed, EXIT, RejectedWord } from "../../admin_client/errors.js";
 import type { CliContext } from "../../cli/context.js";
 import { printResult } from "../../cli/output/render.js";
-import { hasPublicCode } from "../../core/failure.js";
+import { hasPublicCode, withHint } from "../../core/failure.js";
 import type { Policy } from "../../core/ruleset/policy.js";
 import { destroyLocalCluster } from "../../local_cluster/cleanup.js";
 import { findClusterDir } from "../../local_cluster/cluster_dir.js";
@@ -81,9 +81,10 @@ function addDirAndOutputOptions(command: Command, dir: string): Command {
 }
 
 function unknownSubcommandMessage(word: string): string {
-  return (
-    `unknown command "quorate demo ${word}". Hint: start the demo with \`quorate demo\`, or stop one with ` +
-    `\`quorate demo stop --dir DIRECTORY\` (quorate demo --help shows the options).`
+  return withHint(
+    `unknown command "quorate demo ${word}"`,
+    "start the demo with `quorate demo`, or stop one with `quorate demo stop --dir DIRECTORY` (quorate demo " +
+      "--help shows the options)",
   );
 }
 
@@ -92,11 +93,9 @@ async function stopDemo(
   context: CliContext,
 ): Promise<void> {
   if (options.dir === undefined)
-    throw new CommandFailed(
-      EXIT.usage,
-      "missing_argument",
-      "missing --dir. Hint: specify the directory that `quorate demo --keep` printed.",
-    );
+    throw new CommandFailed(EXIT.usage, "missing_argument", "missing --dir", {
+      hint: "specify the directory that `quorate demo --keep` printed",
+    });
   const demoDir = await findClusterDir(options.dir).catch((error: unknown) => {
     throw hasPublicCode(error) ? new CommandFailed(EXIT.failed, error.code, error.message) : error;
   });
@@ -104,11 +103,9 @@ async function stopDemo(
   const json = { schema: "quorate.demo-stop/1", dir: demoDir.dir, left_behind: left };
   printResult(context, options, json, ({ dir }) => (left.length === 0 ? `stopped the demo and removed ${dir}` : ""));
   if (left.length > 0)
-    throw new CommandFailed(
-      EXIT.failed,
-      "processes_left",
-      `could not clean up: ${left.join("; ")}. Hint: stop these processes manually, then repeat the command.`,
-    );
+    throw new CommandFailed(EXIT.failed, "processes_left", `could not clean up: ${left.join("; ")}`, {
+      hint: "stop these processes manually, then repeat the command",
+    });
 }
 
 function parseNodeCount(text: string): number {

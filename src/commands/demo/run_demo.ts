@@ -5,7 +5,7 @@ import { CommandFailed, EXIT } from "../../admin_client/errors.js";
 import type { CliContext } from "../../cli/context.js";
 import { writeJson } from "../../cli/output/render.js";
 import { paintFor } from "../../cli/output/terminal.js";
-import { errorCodeOf, isFailure } from "../../core/failure.js";
+import { errorCodeOf, isFailure, withHint } from "../../core/failure.js";
 import type { Policy } from "../../core/ruleset/policy.js";
 import { destroyLocalCluster } from "../../local_cluster/cleanup.js";
 import { type ClusterPaths, createClusterDir } from "../../local_cluster/cluster_dir.js";
@@ -163,7 +163,7 @@ function failureMessage(report: DemoReport, failure: unknown, kept: boolean): st
   const hint = kept ? `; the cluster is kept in ${report.dir}` : "";
   if (failure !== null) return `the demo failed: ${errorMessage(failure)}${hint}`;
   if (report.left_behind.length > 0)
-    return `could not clean up: ${report.left_behind.join("; ")}. Hint: stop these processes manually.`;
+    return withHint(`could not clean up: ${report.left_behind.join("; ")}`, "stop these processes manually");
   return (
     "the rows on the nodes do not match the ledger; please report this as a bug, with the ledger and logs of a " +
     `demo run with --keep${hint}`

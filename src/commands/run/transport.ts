@@ -6,7 +6,7 @@
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { isLoopback } from "../../config/hosts.js";
 import { releaseKeyPaths } from "../../config/release_key_paths.js";
-import { Failure } from "../../core/failure.js";
+import { Failure, withHint } from "../../core/failure.js";
 import type { ReloadRequest, ReloadResult } from "../../core/messages/admin_requests.js";
 import type { Event } from "../../core/messages/events.js";
 import type { Problem } from "../../core/messages/postgres_facts.js";
@@ -156,8 +156,11 @@ function deliverTo(
         .learn(received)
         .then(deliver, (error: unknown) =>
           warn(
-            "could not store the passwords sent by the leader; this node does not follow that leader until they are " +
-              "stored. Hint: check the free space and permissions of data_dir.",
+            withHint(
+              "could not store the passwords sent by the leader; this node does not follow that leader until they " +
+                "are stored",
+              "check the free space and permissions of data_dir",
+            ),
             error,
           ),
         );

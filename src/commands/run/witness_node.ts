@@ -82,21 +82,19 @@ function openWitness(witness: Witness, node: NodeConfig) {
       throw new Failure(
         "start_refused",
         `postgres.port: the witness could not listen on port ${node.postgres.port} for connections from ` +
-          "candidates, which fetch its WAL in a leader election: the port is already in use. Hint: set another " +
-          `postgres.port for ${node.id}.`,
+          "candidates, which fetch its WAL in a leader election: the port is already in use",
+        { hint: `set another postgres.port for ${node.id}` },
       );
     if (hasCode(error, "EACCES", "EADDRNOTAVAIL") && (error as NodeJS.ErrnoException).syscall === "listen")
       throw new Failure(
         "start_refused",
         `postgres.port: the witness could not listen on port ${node.postgres.port} for connections from ` +
-          `candidates, which fetch its WAL in a leader election: ${errorMessage(error)}. Hint: set another ` +
-          `postgres.port or host for ${node.id}.`,
+          `candidates, which fetch its WAL in a leader election: ${errorMessage(error)}`,
+        { hint: `set another postgres.port or host for ${node.id}` },
       );
     const log = join(node.data_dir, "wal");
-    throw new Failure(
-      "start_refused",
-      `could not open the witness WAL in ${log}: ${errorMessage(error)}. Hint: fix the error, and keep these ` +
-        "files: they may have the only copy of acknowledged commits.",
-    );
+    throw new Failure("start_refused", `could not open the witness WAL in ${log}: ${errorMessage(error)}`, {
+      hint: "fix the error, and keep these files: they may have the only copy of acknowledged commits",
+    });
   });
 }

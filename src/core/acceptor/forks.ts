@@ -4,6 +4,7 @@
  * be the only copy of acknowledged commits.
  */
 
+import { withHint } from "../failure.js";
 import { DIVERGENCE_KINDS, type Divergence, type Removal } from "../messages/forks.js";
 import type { FollowRequest, NodeStatus, Sender } from "../messages/nodes.js";
 import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
@@ -71,8 +72,7 @@ export function checkOwnWal(ctx: StepContext): void {
   const problem = divergenceProblem("this node", position, divergence);
   if (problem === null) return;
   const data = { code: divergence.kind, term: Number(divergence.term), position: formatPosition(position) };
-  if (before?.kind !== divergence.kind)
-    ctx.logEvent("error", "wal_kept", `${problem.text}. Hint: ${problem.next}.`, data);
+  if (before?.kind !== divergence.kind) ctx.logEvent("error", "wal_kept", withHint(problem.text, problem.next), data);
   if (isRemoved) return;
   failPendingRecruits(ctx, "non_voter", problem.text);
   cancelClone(ctx);

@@ -6,6 +6,7 @@
  * switchover has failed, so n2 reports that and stays. It tries again after one minute, and the next leader after four.
  */
 
+import { withHint } from "../failure.js";
 import type { ActionRecord } from "../messages/automatic_actions.js";
 import type { NodeStatus } from "../messages/nodes.js";
 import type { Problem } from "../messages/postgres_facts.js";
@@ -37,7 +38,7 @@ export function mayAct(ctx: StepContext, fault: Fault, limitMs = Number.POSITIVE
   if (suspended.some((each) => each.fault === fault && each.waitMs === waitMs)) return false;
   const problem = suspensionProblem(ctx, fault, cause, count, waitMs);
   update(ctx, { suspended: [...suspended.filter((each) => each.fault !== fault), { fault, waitMs, problem }] });
-  ctx.logEvent("warn", "action_suspended", `${problem.text}. Hint: ${problem.next}.`, {
+  ctx.logEvent("warn", "action_suspended", withHint(problem.text, problem.next), {
     code: fault,
     count,
     backoff_ms: waitMs,

@@ -7,6 +7,7 @@
  * its attempt, or when `Promote` has been sent.
  */
 
+import { withHint } from "../failure.js";
 import { lookUp } from "../lookup.js";
 import type { Blocked } from "../messages/nodes.js";
 import { findAdoptionBlocker } from "../operations/adopt.js";
@@ -254,7 +255,7 @@ function reportMissingQuorum(ctx: StepContext): void {
   ctx.set({ blocked: quorumBlocker });
   const hasChanged = quorumBlocker?.code !== blocked?.code || quorumBlocker?.missing.join() !== blocked?.missing.join();
   if (quorumBlocker !== null && hasChanged)
-    ctx.logEvent("warn", "blocked_no_quorum", `${quorumBlocker.reason}. Hint: ${quorumBlocker.nextStep}.`, {
+    ctx.logEvent("warn", "blocked_no_quorum", withHint(quorumBlocker.reason, quorumBlocker.nextStep), {
       missing: quorumBlocker.missing,
     });
 }
@@ -265,7 +266,7 @@ function logBlocked(ctx: StepContext, blocked: Blocked, reason: Suspicion): void
   if (key === ctx.volatile.lastLoggedBlock || !hasPassed(ctx, reason.sinceMs, 2 * ctx.config.timings.heartbeatMs))
     return;
   ctx.set({ lastLoggedBlock: key });
-  ctx.logEvent("warn", `blocked_${blocked.code}`, `${blocked.reason}. Hint: ${blocked.nextStep}.`, {
+  ctx.logEvent("warn", `blocked_${blocked.code}`, withHint(blocked.reason, blocked.nextStep), {
     missing: blocked.missing,
   });
 }

@@ -1,5 +1,6 @@
 /** Reports the reachable peers that are on the other side of a forced removal (design/regions.md#forks). */
 
+import { withHint } from "../failure.js";
 import type { NodeStatus } from "../messages/nodes.js";
 import type { Problem } from "../messages/postgres_facts.js";
 import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
@@ -20,7 +21,7 @@ export function trackForkedPeers(ctx: StepContext): void {
   ctx.set({ forkProblems: found.map(({ code, text, next }) => ({ code, text, next })) });
   for (const { code, text, next, nodes } of found)
     if (!known.some((problem) => problem.code === code))
-      ctx.logEvent("error", "peer_diverged", `${text}. Hint: ${next}.`, { code, nodes });
+      ctx.logEvent("error", "peer_diverged", withHint(text, next), { code, nodes });
 }
 
 interface Finding extends Problem {

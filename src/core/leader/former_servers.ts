@@ -3,6 +3,7 @@
  * incarnation (design/rejoining.md#copied-nodes). The leader disconnects it, and reports its address.
  */
 
+import { withHint } from "../failure.js";
 import { lookUp, withEntry } from "../lookup.js";
 import type { Problem } from "../messages/postgres_facts.js";
 import { satisfiedAll } from "../quorum/policy.js";
@@ -43,7 +44,11 @@ export function displaceServer(ctx: StepContext, id: NodeId): void {
   const server = describeServer(id, sender);
   const { [id]: _, ...senders } = leading.senders;
   updateLeading(ctx, { senders, displaced: withEntry(leading.displaced, id, { server, sinceMs: ctx.nowMs }) });
-  const text = `disconnecting ${server}, because ${id} has started in another location. Hint: stop that server`;
+  const text = withHint(
+    `disconnecting ${server}, because ${id} has started in another location`,
+    "stop that server",
+    "open",
+  );
   ctx.logEvent("warn", "former_server_disconnected", text, { peer: id, address: sender.address ?? null });
 }
 

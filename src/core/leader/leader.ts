@@ -8,6 +8,7 @@
  */
 
 import { assert } from "../assert.js";
+import { withHint } from "../failure.js";
 import { lookUp } from "../lookup.js";
 import type { Observation } from "../messages/postgres.js";
 import { stepDownGracefully } from "../operations/switchover.js";
@@ -68,8 +69,10 @@ export function onRecordWritten(ctx: StepContext, lsn: Lsn): void {
     return ctx.logEvent(
       "warn",
       "found_voided",
-      "voided a ruleset change that an earlier leader left undecided: rolling back that membership or policy change. " +
-        "Hint: repeat the change if it is still needed.",
+      withHint(
+        "voided a ruleset change that an earlier leader left undecided: rolling back that membership or policy change",
+        "repeat the change if it is still needed",
+      ),
       {
         term: Number(leading.term),
       },
@@ -353,8 +356,11 @@ export function onRecordsObserved(ctx: StepContext, records: readonly RulesetRec
   ctx.logEvent(
     "error",
     "records_lost",
-    `ruleset (${leading.number.term}, ${leading.number.subterm}) was deleted or replaced in ` +
-      "quorate.ruleset_history; writing it again. Hint: do not modify this table, which stores the cluster membership.",
+    withHint(
+      `ruleset (${leading.number.term}, ${leading.number.subterm}) was deleted or replaced in ` +
+        "quorate.ruleset_history; writing it again",
+      "do not modify this table, which stores the cluster membership",
+    ),
     { term: Number(leading.term) },
   );
 }

@@ -4,6 +4,7 @@
  * cluster without a leader can be paused.
  */
 
+import { withHint } from "../failure.js";
 import type { NodeStatus, Pause } from "../messages/nodes.js";
 import type { StepContext } from "../state/step_context.js";
 import { systemIdMismatch } from "../view/self.js";
@@ -35,8 +36,10 @@ function applyPause(ctx: StepContext, pause: Pause): void {
     ctx.logEvent(
       "warn",
       "paused",
-      `elections paused (requested through node ${pause.by}): automatic failover is disabled. ` +
-        "Hint: run quorate resume to enable it again.",
+      withHint(
+        `elections paused (requested through node ${pause.by}): automatic failover is disabled`,
+        "run quorate resume to enable it again",
+      ),
       {
         by: pause.by,
         number: pause.number,

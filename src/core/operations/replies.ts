@@ -1,5 +1,6 @@
 /** Replies to operator requests. Each reply also ends the request if it is still in progress. */
 
+import { withHint } from "../failure.js";
 import type {
   AdminRefusal,
   AdoptionPlan,
@@ -25,7 +26,7 @@ export function refuseLeaderTransfer(
   refusal: AdminRefusal,
   plan: AdoptionPlan | null = null,
 ): void {
-  ctx.logEvent("warn", "handover_refused", `leader change refused: ${refusal.reason}. Hint: ${refusal.nextStep}.`, {
+  ctx.logEvent("warn", "handover_refused", withHint(`leader change refused: ${refusal.reason}`, refusal.nextStep), {
     code: refusal.code,
     missing: refusal.missing,
   });
@@ -52,7 +53,7 @@ export function completeRestart(
 
 export function refuseRestart(ctx: StepContext, call: string, refusal: AdminRefusal): void {
   const { code, reason, missing, nextStep } = refusal;
-  ctx.logEvent("warn", "restart_refused", `PostgreSQL restart refused: ${reason}. Hint: ${nextStep}.`, {
+  ctx.logEvent("warn", "restart_refused", withHint(`PostgreSQL restart refused: ${reason}`, nextStep), {
     code,
     missing,
   });

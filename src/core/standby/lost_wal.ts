@@ -1,5 +1,6 @@
 /** Tracks the known positions, and compares this node's and its leader's WAL with them (design/rejoining.md#lost-wal). */
 
+import { withHint } from "../failure.js";
 import { lookUp } from "../lookup.js";
 import type { ServerReport } from "../messages/postgres.js";
 import type { Following } from "../state/state.js";
@@ -66,7 +67,7 @@ function checkLeadersHistory(ctx: StepContext, following: Following, history: Hi
   if (contains(history, finalPosition.position)) return true;
   ctx.persist({ discardedCommits: committed });
   const { text, next } = discardedCommitsProblem(committed);
-  ctx.logEvent("error", "commits_discarded", `${text}. Hint: ${next}.`, {
+  ctx.logEvent("error", "commits_discarded", withHint(text, next), {
     leader: following.leader,
     committed: formatPosition(committed),
   });
@@ -94,7 +95,7 @@ export function checkFlushedWal(
   ctx.persist({ nonVoter: true, lostWal });
   ctx.setPostgres({ known: { ...known, flushed: null } });
   const { text, next } = lostWalProblem(lostWal);
-  ctx.logEvent("error", "wal_lost", `${text}. Hint: ${next}.`, {
+  ctx.logEvent("error", "wal_lost", withHint(text, next), {
     position: formatPosition(position),
     flushed: formatPosition(lostWal),
   });

@@ -3,6 +3,7 @@
  * assigned, and changing between the leader and a relay.
  */
 
+import { withHint } from "../failure.js";
 import { lookUp } from "../lookup.js";
 import type { Observation } from "../messages/postgres.js";
 import type { NodeId } from "../ruleset/ruleset.js";
@@ -77,7 +78,11 @@ export function changesUpstream(ctx: StepContext): boolean {
 
 const REASONS = {
   unavailable: "the relay is no longer assigned, reachable or streaming",
-  not_streaming: "streaming does not start. Hint: check the PostgreSQL logs of both nodes and the network between them",
+  not_streaming: withHint(
+    "streaming does not start",
+    "check the PostgreSQL logs of both nodes and the network between them",
+    "open",
+  ),
   stalled: "the relay has more WAL, but none arrives",
 } as const;
 

@@ -1,6 +1,7 @@
 /** Applies reports about the local PostgreSQL to the state on which the standby manager acts. */
 
 import { recordAction } from "../automation/backoff.js";
+import { withHint } from "../failure.js";
 import { joinMessages } from "../hints.js";
 import { LEADER_FAILURES_MAX } from "../limits.js";
 import type { NodeStatus } from "../messages/nodes.js";
@@ -191,8 +192,10 @@ function onRevoked(ctx: StepContext, report: Extract<ServerReport, { position: u
     ctx.logEvent(
       "error",
       "rulesets_dropped",
-      "the table that stores the cluster membership is empty or missing, so this node cannot vote. Hint: check whether " +
-        "the schema quorate was dropped; a running leader restores it.",
+      withHint(
+        "the table that stores the cluster membership is empty or missing, so this node cannot vote",
+        "check whether the schema quorate was dropped; a running leader restores it",
+      ),
       {},
     );
   const position = counts || hasRuleset ? report.position : POSITION_EMPTY;
@@ -241,9 +244,11 @@ function onRevoked(ctx: StepContext, report: Extract<ServerReport, { position: u
 
 /** Leaves a data directory untouched and unreported if its system identifier differs from the one in the state file. */
 function quarantine(ctx: StepContext, actual: string): void {
-  const reason =
+  const reason = withHint(
     `the data directory has system identifier ${actual}, expected ` +
-    `${ctx.durable.systemIdentifier ?? "that of this node's data"}. Hint: restore the correct data directory.`;
+      `${ctx.durable.systemIdentifier ?? "that of this node's data"}`,
+    "restore the correct data directory",
+  );
   ctx.setPostgres({
     data: "wrong_system_id",
     process: "running",

@@ -6,6 +6,7 @@
  * earlier. While this node is the leader, `leader.ts` starts the operations instead.
  */
 
+import { withHint } from "../failure.js";
 import { lookUp } from "../lookup.js";
 import type { PostgresAction } from "../messages/postgres.js";
 import { buildInitialRuleset } from "../proposal/decide.js";
@@ -370,9 +371,11 @@ function recoverFromUnavailableWal(ctx: StepContext, following: Following): bool
  * precedence over it.
  */
 function reportDivergedAdoption(ctx: StepContext, leader: NodeId): void {
-  const fault =
-    `adopted data has diverged from leader ${leader} and is left unchanged. Hint: check which data is correct. To ` +
-    "clone this node from the leader, move its data directory and state directory aside.";
+  const fault = withHint(
+    `adopted data has diverged from leader ${leader} and is left unchanged`,
+    "check which data is correct. To clone this node from the leader, move its data directory and state directory " +
+      "aside",
+  );
   if (ctx.postgres.fault === fault) return;
   ctx.setPostgres({ fault });
   ctx.logEvent("error", "adopted_apart", fault, { leader });

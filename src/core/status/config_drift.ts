@@ -3,6 +3,7 @@
  * used only at bootstrap. Afterwards, only administrative requests change the ruleset.
  */
 
+import { withHint } from "../failure.js";
 import type { Problem } from "../messages/postgres_facts.js";
 import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
 import { hasOwnEligibility, regionSettingsOf } from "../ruleset/home.js";
@@ -160,7 +161,7 @@ export function logConfigDrift(ctx: StepContext): void {
   const [was, now] = [decidedRuleset(before), decidedRuleset(rulesets)];
   if (now === undefined || was === now || JSON.stringify(was) === JSON.stringify(now)) return;
   for (const { code, text, next } of configDriftProblems(ctx.state()))
-    ctx.logEvent("warn", code, `${text}. Hint: ${next}`);
+    ctx.logEvent("warn", code, withHint(text, next, "open"));
   if (ctx.config.automatic?.membership === true) return;
   const named = ctx.config.initial.nodes.map(({ id }) => id);
   const omitted = now.members.map(({ id }) => id).filter((id) => !named.includes(id));

@@ -1,5 +1,6 @@
 /** Replies to requests for a ruleset change. */
 
+import { withHint } from "../failure.js";
 import type { AdminRefusal, ChangeResult } from "../messages/admin_requests.js";
 import type { Leading } from "../state/leading.js";
 import type { StepContext } from "../state/step_context.js";
@@ -10,7 +11,7 @@ export function replyToChange(ctx: StepContext, call: string | null, result: Cha
 }
 
 export function refuseChange(ctx: StepContext, call: string | null, refusal: AdminRefusal): void {
-  ctx.logEvent("warn", "change_refused", `ruleset change refused: ${refusal.reason}. Hint: ${refusal.nextStep}.`, {
+  ctx.logEvent("warn", "change_refused", withHint(`ruleset change refused: ${refusal.reason}`, refusal.nextStep), {
     code: refusal.code,
     missing: refusal.missing,
   });

@@ -3,6 +3,7 @@
  * combines these into one value. Membership and eligibility are separate: the rulesets determine them.
  */
 
+import { withHint } from "../failure.js";
 import { reinitHint } from "../hints.js";
 import type { State } from "../state/state.js";
 import { isRelocating } from "./relocation.js";
@@ -89,8 +90,10 @@ export function isRemoved(state: State): boolean {
 }
 
 export function describeLostData({ self, initial }: State["config"]): string {
-  return (
-    `the data directory of ${self} is missing. Hint: check that its disk is mounted. If the data is lost and another ` +
-    `node is the leader, ${reinitHint(self, initial.kubernetes)}`
+  return withHint(
+    `the data directory of ${self} is missing`,
+    "check that its disk is mounted. If the data is lost and another node is the leader, " +
+      `${reinitHint(self, initial.kubernetes)}`,
+    "open",
   );
 }

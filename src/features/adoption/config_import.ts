@@ -119,11 +119,9 @@ async function writeNewFile(path: string, text: string): Promise<void> {
   await NewFiles.allOrNone((files) =>
     files.file(path, text, 0o644).catch((error: unknown) => {
       if (!hasCode(error, "EEXIST")) throw error;
-      throw new CommandFailed(
-        EXIT.failed,
-        "file_exists",
-        `could not write ${path}: the file exists. Hint: choose another name.`,
-      );
+      throw new CommandFailed(EXIT.failed, "file_exists", `could not write ${path}: the file exists`, {
+        hint: "choose another name",
+      });
     }),
   );
 }

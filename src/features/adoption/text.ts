@@ -1,6 +1,7 @@
 /** The output of `quorate adopt` and `quorate uninstall`. */
 
 import { formatRefusal } from "../../admin_client/refusal.js";
+import { withHint } from "../../core/failure.js";
 import type { AdoptionPlan } from "../../core/messages/admin_requests.js";
 import { psqlCommand, sql } from "../../core/sql_hint.js";
 import { inKubernetes } from "../../platform/deployment.js";
@@ -33,7 +34,8 @@ export function formatAdoption(
   const { ok, leader, term, refusal, reason, took_ms, dry_run } = json;
   if (ok && dry_run) return "dry run: nothing was changed";
   if (ok) return `${leader} is the leader in term ${term} (took ${took_ms} ms)\n${nextSteps}`;
-  if (refusal === null) return reason ?? "the outcome of the adoption is unknown. Hint: run quorate status";
+  if (refusal === null)
+    return reason ?? withHint("the outcome of the adoption is unknown", "run quorate status", "open");
   if (followsPlan && (json.plan?.to_do?.length ?? 0) > 0)
     return "refused, nothing was changed: fix the problems listed in the plan, then repeat the command";
   return formatRefusal(refusal);
@@ -60,7 +62,8 @@ export function formatSource({ ok, dry_run, nodes, refusal }: AdoptSourceJson): 
   const lines = nodes.map((node) => `  ${node.id}  ${describeCopy(node)}`);
   if (refusal !== null)
     lines.push("problems to fix first:", ...[...problems].map(([text, ids]) => `  ${ids.join(", ")}: ${text}`));
-  else if (!ok) lines.push("not all nodes follow the source. Hint: fix the cause, and repeat quorate adopt --from.");
+  else if (!ok)
+    lines.push(withHint("not all nodes follow the source", "fix the cause, and repeat quorate adopt --from"));
   else if (dry_run) lines.push("dry run: no problem found, and nothing was changed");
   else if (nodes.every(({ phase }) => phase === "following"))
     lines.push("next: stop the source and run quorate adopt --cutover; see docs/installation/other-hosts.md#cutover");
@@ -81,7 +84,7 @@ const IDLE = sql`slot_type = 'physical' and not active and not starts_with(slot_
 const IDLE_SLOTS = sql`select format('select pg_drop_replication_slot(%L);', slot_name) from pg_replication_slots where ${IDLE}`;
 
 export function formatLeave({ node, as, timeline, kept, next_steps, refusal, plan }: LeaveJson): string {
-  if (refusal !== null) return `refused, ${node} is unchanged: ${refusal.reason}. Hint: ${refusal.next_step}`;
+  if (refusal !== null) return withHint(`refused, ${node} is unchanged: ${refusal.reason}`, refusal.next_step, "open");
   if (plan !== null) {
     const heading = `${node} can be converted to a plain ${as}. quorate uninstall would:`;
     return [heading, ...numbered(plan), "dry run: nothing was changed"].join("\n");

@@ -5,6 +5,7 @@
 
 import { join } from "node:path";
 import * as z from "zod";
+import { withHint } from "../../core/failure.js";
 import { lookUp } from "../../core/lookup.js";
 import type { State } from "../../core/state/state.js";
 import { isFresh } from "../../core/view/peers.js";
@@ -21,7 +22,7 @@ export async function uninstallNoticeService({ environment, core, log }: NodeCon
   const { stateDir, user, durable } = environment;
   const path = join(stateDir, "uninstall.json");
   let notice = await readIntactJsonFile(path, noticeShape).catch((err: unknown): Notice => {
-    log.logger.warn({ err }, `could not read ${path}. Hint: delete it, unless the leader is being uninstalled.`);
+    log.logger.warn({ err }, withHint(`could not read ${path}`, "delete it, unless the leader is being uninstalled"));
     return {
       node: "the last leader",
       incarnation: "",

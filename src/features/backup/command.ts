@@ -149,8 +149,12 @@ export function registerBackup(program: Command, context: CliContext): void {
 function dataNode(context: CliContext, { config }: Cluster, id: string | undefined) {
   const node = id === undefined ? null : requireNode(context, config, id);
   if (node?.witness !== true) return node;
-  const message = `${node.id} is a witness, which has no access to the repository. Hint: specify a data node.`;
-  throw new CommandFailed(EXIT.usage, "invalid_argument", message);
+  throw new CommandFailed(
+    EXIT.usage,
+    "invalid_argument",
+    `${node.id} is a witness, which has no access to the repository`,
+    { hint: "specify a data node" },
+  );
 }
 
 async function runJob(context: CliContext, options: JobOptions, start: (cluster: Cluster) => Promise<StartedJob>) {

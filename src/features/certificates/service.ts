@@ -1,4 +1,5 @@
 /** Renews this node's certificate, and releases the next certificates of others. */
+import { withHint } from "../../core/failure.js";
 import { newestTrustedRulesets } from "../../core/view/membership.js";
 import type { CertificateReloader } from "../../platform/tls/certificate_reloader.js";
 import { type Identity, uriOf } from "../../platform/tls/identity.js";
@@ -45,7 +46,7 @@ export function certificateRenewalService(context: NodeContext, certificates: Ce
     checked: () => {
       const { failure } = renewer;
       if (failure !== null && !wasFailing)
-        log.logger.warn({ mark: "tls_not_renewed" }, `${failure.text}. Hint: ${failure.next}.`);
+        log.logger.warn({ mark: "tls_not_renewed" }, withHint(failure.text, failure.next));
       wasFailing = failure !== null;
       problems.report(
         "certificate_renewal",

@@ -137,9 +137,12 @@ function ackMode({ stdout }: FeedProcess, { ack }: FeedCommandOptions): "written
   throw new CommandFailed(
     EXIT.usage,
     "ack_mode_required",
-    "--ack is required when the output goes to another process. Hint: use --ack stdin if the consumer replies " +
-      "with the LSN of each processed transaction, or --ack written if it may lose unprocessed changes when it " +
-      "exits.",
+    "--ack is required when the output goes to another process",
+    {
+      hint:
+        "use --ack stdin if the consumer replies with the LSN of each processed transaction, or --ack written " +
+        "if it may lose unprocessed changes when it exits",
+    },
   );
 }
 

@@ -81,7 +81,8 @@ export class DeliveryTracker {
     if (this.#partial !== null)
       throw new FeedError(
         "place_lost",
-        `could not resume: a partially delivered transaction does not exist on the new leader. ${RESTART_HINT}`,
+        `could not resume: a partially delivered transaction does not exist on the new leader`,
+        { hint: RESTART_HINT },
       );
     this.#partial = { lsn, changes: 0 };
     this.#unacknowledged.push({ lsn, committedMs });

@@ -5,6 +5,7 @@ import { collect, parseDurationOption } from "../../cli/arguments/values.js";
 import type { CliContext, RegisterCommand } from "../../cli/context.js";
 import { printResult } from "../../cli/output/render.js";
 import { formatProblem } from "../../config/problems.js";
+import { withHint } from "../../core/failure.js";
 import { systemdHost } from "./command/host.js";
 import { bundleDir, type InitResult, initWorkingDirectory } from "./command/init.js";
 import { setUpHost } from "./command/setup.js";
@@ -77,9 +78,9 @@ function resultJson({ dir, config, warnings, created }: InitResult): InitJson {
     warnings: [
       ...warnings.map(formatProblem),
       ...(members === 1
-        ? ["a single node tolerates no failure. Hint: configure backups, and add two hosts before production use."]
+        ? [withHint("a single node tolerates no failure", "configure backups, and add two hosts before production use")]
         : []),
-      ...(members === 2 ? ["two nodes tolerate no failure. Hint: add a third host or a witness."] : []),
+      ...(members === 2 ? [withHint("two nodes tolerate no failure", "add a third host or a witness")] : []),
     ],
     next_steps: nextSteps(config.file, [
       "postgresql",

@@ -60,11 +60,9 @@ export class NewFiles {
 }
 
 export function writeFailed(error: unknown): CommandFailed {
-  return new CommandFailed(
-    EXIT.failed,
-    "write_failed",
-    `could not write the files: ${errorParts(error).reason}. Hint: check the permissions and the free disk space.`,
-  );
+  return new CommandFailed(EXIT.failed, "write_failed", `could not write the files: ${errorParts(error).reason}`, {
+    hint: "check the permissions and the free disk space",
+  });
 }
 
 /** Replaces a file atomically, with the same owner and mode. */
@@ -85,7 +83,7 @@ export function requireTrustedPath({ env }: Pick<AdminContext, "env">, path: str
   throw new CommandFailed(
     EXIT.refused,
     "untrusted_path",
-    `refusing to use ${path} as root: another user can modify ${component}. Hint: use a directory that only you can ` +
-      "write to.",
+    `refusing to use ${path} as root: another user can modify ${component}`,
+    { hint: "use a directory that only you can write to" },
   );
 }

@@ -215,8 +215,8 @@ export function requireKnownNodes(
   throw new CommandFailed(
     EXIT.usage,
     "unknown_node",
-    `unknown node ${unknown}: not listed in ${config.file} and not known to any sidecar; nothing was changed. ` +
-      `Hint: use one of ${known.join(", ")}.`,
+    `unknown node ${unknown}: not listed in ${config.file} and not known to any sidecar; nothing was changed`,
+    { hint: `use one of ${known.join(", ")}` },
   );
 }
 

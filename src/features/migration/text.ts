@@ -1,6 +1,7 @@
 /** The text output of `quorate migrate`. */
 
 import { renderTable } from "../../cli/output/render.js";
+import { withHint } from "../../core/failure.js";
 import { psqlCommand, sql } from "../../core/sql_hint.js";
 import { formatBytes, formatDuration } from "../../platform/format.js";
 import {
@@ -152,13 +153,15 @@ function headlineOf(progress: Progress): string {
       "migration"
     );
   if (phase === "changing")
-    return (
-      "a cutover is blocking writes. If its command was killed, the block ends at the deadline. Hint: if it does " +
-      "not, repeat the command"
+    return withHint(
+      "a cutover is blocking writes. If its command was killed, the block ends at the deadline",
+      "if it does not, repeat the command",
+      "open",
     );
-  return (
-    "neither cluster is active, because a cutover was interrupted. Hint: repeat quorate migrate switch or quorate " +
-    "migrate back"
+  return withHint(
+    "neither cluster is active, because a cutover was interrupted",
+    "repeat quorate migrate switch or quorate migrate back",
+    "open",
   );
 }
 
@@ -167,8 +170,11 @@ function detailsOf(progress: Progress): readonly string[] {
   const stalled =
     broken === null && failures(progress).length === 0 && stalledDatabases(progress).length > 0
       ? [
-          `no apply worker is running for ${stalledDatabases(progress).join(", ")}. Hint: if this lasts over 5 ` +
-            "s, check the server log of the inactive cluster",
+          withHint(
+            `no apply worker is running for ${stalledDatabases(progress).join(", ")}`,
+            "if this lasts over 5 s, check the server log of the inactive cluster",
+            "open",
+          ),
         ]
       : [];
   const remedy =
@@ -178,7 +184,7 @@ function detailsOf(progress: Progress): readonly string[] {
       ? "quorate migrate back explains how to roll back with them"
       : "quorate migrate start applies them to the target";
   const changes = databases.flatMap(({ name, changed }) =>
-    changed.length === 0 ? [] : [`${name} has schema changes: ${changed.join(", ")}. Hint: ${synchronize}`],
+    changed.length === 0 ? [] : [withHint(`${name} has schema changes: ${changed.join(", ")}`, synchronize, "open")],
   );
   const lasts = databases.flatMap(({ lasts_s }) => lasts_s ?? []);
   const shortest = Math.min(...lasts);
@@ -189,7 +195,7 @@ function detailsOf(progress: Progress): readonly string[] {
           `at the average write rate, the retained WAL covers a subscriber outage of ${shortest > 2 * DAY_S ? `${Math.floor(shortest / DAY_S)} days` : formatDuration(shortest * 1000)}`,
         ];
   return [
-    ...(broken === null ? [] : [`broken: ${broken}. Hint: ${progress.brokenHint ?? remedy}`]),
+    ...(broken === null ? [] : [withHint(`broken: ${broken}`, progress.brokenHint ?? remedy, "open")]),
     ...changes,
     ...stalled,
     ...failures(progress),
@@ -300,7 +306,7 @@ export function verifiedText({ outcome, publisher, tables, rows, bytes, differen
   const summaries = {
     equal: `verification passed: no difference in ${compared}`,
     incomplete: `verification incomplete: no difference in ${compared}, but others were not compared`,
-    different: `verification failed: differences in ${differences.length} of ${compared}. Hint: ${repair}`,
+    different: withHint(`verification failed: differences in ${differences.length} of ${compared}`, repair, "open"),
   };
   return [
     ...differences.flatMap(differenceLines),

@@ -22,6 +22,7 @@ export async function changePasswords(cluster: Cluster, request: PasswordChange)
   throw new CommandFailed(
     EXIT.failed,
     "outcome_unknown",
-    `could not confirm the password change: ${response.message}. Hint: repeat the command once quorate status shows a leader.`,
+    `could not confirm the password change: ${response.message}`,
+    { hint: "repeat the command once quorate status shows a leader" },
   );
 }

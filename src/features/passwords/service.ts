@@ -4,7 +4,7 @@
  * The leader's role manager applies them and `Follow` distributes them, as for a changed password file. This service
  * reports success only once a quorum has flushed the change and the members have stored the passwords.
  */
-import { Failure, hasPublicCode } from "../../core/failure.js";
+import { Failure, hasPublicCode, withHint } from "../../core/failure.js";
 import { PASSWORD_NOT_KNOWN } from "../../core/messages/unmanaged.js";
 import type { Credentials } from "../../core/ports.js";
 import { followersOf } from "../../core/ruleset/members.js";
@@ -57,7 +57,11 @@ export class PasswordService implements Service {
   private async respond(request: PasswordsRequest): Promise<PasswordsResponse> {
     if (request.kind === "compare") return { kind: "compared", matches: this.stores(request) };
     if (this.isChanging)
-      return { kind: "refused", code: "busy", message: "another password change is in progress. Hint: try again." };
+      return {
+        kind: "refused",
+        code: "busy",
+        message: withHint("another password change is in progress", "try again"),
+      };
     this.isChanging = true;
     try {
       return await this.change(request);

@@ -2,8 +2,10 @@
  * The agent that runs next to one PgBouncer. It receives routes from all sidecars and pauses clients during a leader
  * change.
  */
+
 import { randomUUID } from "node:crypto";
 import type { ClusterConfig } from "../../config/cluster_config.js";
+import { withHint } from "../../core/failure.js";
 import { lookUp } from "../../core/lookup.js";
 import { NO_POOLER_RESPONSE, type PoolerProblem } from "../../core/messages/poolers.js";
 import {
@@ -210,15 +212,19 @@ export class Agent {
     const { leader, pauseExpired, pausedSinceMs } = this.routing;
     if (pauseExpired && !before.pauseExpired)
       this.options.log.warn(
-        `no leader for ${this.options.holdMs / 1000} s: clients get errors until one is available. Hint: run ` +
-          "quorate explain.",
+        withHint(
+          `no leader for ${this.options.holdMs / 1000} s: clients get errors until one is available`,
+          "run quorate explain",
+        ),
         "hold_expired",
       );
     for (const node of replacedLeaders(this.routing.nodes))
       if (!replacedLeaders(before.nodes).includes(node))
         this.options.log.warn(
-          `not routing clients to ${node}: another node has reported a forced promotion that replaced this leader. Hint: ` +
-            "stop the force-removed nodes. To keep them instead, stop the other side and restart quorate pooler.",
+          withHint(
+            `not routing clients to ${node}: another node has reported a forced promotion that replaced this leader`,
+            "stop the force-removed nodes. To keep them instead, stop the other side and restart quorate pooler",
+          ),
           "replaced_leader_ignored",
         );
     const { standalone } = this.routing;

@@ -10,6 +10,7 @@ import { transferLeadership } from "../../admin_client/leadership/handover.js";
 import { findLeader, requestRulesetChange } from "../../admin_client/leadership/ruleset_change.js";
 import { describeChangeFailure } from "../../admin_client/refusal.js";
 import { requestCause } from "../../admin_client/sidecars/requests.js";
+import { withHint } from "../../core/failure.js";
 import type { HomeSwitch } from "../../core/ruleset/home.js";
 import { ADMIN_CALLS, sendAdminRequest } from "../../grpc/admin_request_client.js";
 import type { HandoverJson } from "../../json_output/operation_schemas.js";
@@ -43,7 +44,7 @@ export async function switchRegion(request: RegionSwitch): Promise<HandoverJson 
   const chosen = chooseRegionLeader(status, region, to);
   const result = typeof chosen === "string" ? await checkAndSwitch(request, status, chosen) : { refusal: chosen };
   if (result === null) {
-    context.stderr.write(`the region switch may be incomplete. Hint: ${resumeHint(region)}.\n`);
+    context.stderr.write(`${withHint("the region switch may be incomplete", resumeHint(region))}\n`);
     return null;
   }
   return {
@@ -114,7 +115,7 @@ async function complete(request: RegionSwitch, moved: StatusJson, handover: Part
   const isLeaderThere = memberRegion(status, leader) === region && (to ?? leader) === leader;
   const ok = failure === null && isLeaderThere && (home ?? region) === region && pending === null;
   const cause = failure ?? handover.reason ?? "the leader or the home region has changed meanwhile";
-  const reason = ok ? null : `the switch to region ${region} is not complete: ${cause}. Hint: ${resumeHint(region)}.`;
+  const reason = ok ? null : withHint(`the switch to region ${region} is not complete: ${cause}`, resumeHint(region));
   return { ...handover, ok, leader, term, home, refusal: null, reason };
 }
 
@@ -132,9 +133,11 @@ async function rollBack(
   const changed = await changeHome(request, { to: home, from }, `restore home region ${home}`);
   if (changed === null) return null;
   if (changed.outcome.ok) return result;
-  const reason =
+  const reason = withHint(
     `could not switch over: ${handover.refusal?.reason ?? handover.reason}. Could not restore the home region ` +
-    `either: ${describeChangeFailure(changed.outcome)} Hint: run quorate switchover --region ${home}.`;
+      `either: ${describeChangeFailure(changed.outcome)}`,
+    `run quorate switchover --region ${home}`,
+  );
   return { ...result, refusal: null, reason, home: null };
 }
 

@@ -23,17 +23,15 @@ export async function restoredCopyUri(
 ): Promise<string> {
   const node = requireNode(context, config, options.node);
   if (node.witness)
-    throw new CommandFailed(
-      EXIT.failed,
-      "node_is_witness",
-      `${node.id} is a witness and has no restored copy. Hint: run the command on a data node.`,
-    );
+    throw new CommandFailed(EXIT.failed, "node_is_witness", `${node.id} is a witness and has no restored copy`, {
+      hint: "run the command on a data node",
+    });
   const notLocal = (detail: string) =>
     new CommandFailed(
       EXIT.failed,
       "restored_copy_not_local",
-      `could not connect to the restored copy of ${node.id}: ${detail}. Hint: run the command where ${node.id} runs, ` +
-        "as root or as PostgreSQL's OS user.",
+      `could not connect to the restored copy of ${node.id}: ${detail}`,
+      { hint: `run the command where ${node.id} runs, as root or as PostgreSQL's OS user` },
     );
   // Hosts often use the same paths, and the socket here would then be that of another copy.
   const local = selectNode(config, { env: context.env.QUORATE_NODE, hosts: context.hosts });

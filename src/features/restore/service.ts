@@ -1,6 +1,6 @@
 /** The sidecar's side of `quorate restore`, on a data node: the restored copy, its commit, and the previous data. */
 
-import { Failure, hasPublicCode } from "../../core/failure.js";
+import { Failure, hasPublicCode, withHint } from "../../core/failure.js";
 import { previousDataDeletionOf } from "../../core/retention/facts.js";
 import { isRestoreSettled } from "../../core/view/restore.js";
 import type { RecoverableJson } from "../../json_output/backup.js";
@@ -162,7 +162,7 @@ function refusal(error: unknown): CopyResponse {
     return {
       kind: "refused",
       code: "backup_tool_failed",
-      message: `${errorMessage(error)}. Hint: run quorate backup list.`,
+      message: withHint(errorMessage(error), "run quorate backup list"),
     };
   const code = hasPublicCode(error) ? error.code : "restore_failed";
   return { kind: "refused", code, message: errorMessage(error) };

@@ -3,6 +3,7 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { documentOf } from "../../config/cluster_settings.js";
+import { withHint } from "../../core/failure.js";
 import { lookUp } from "../../core/lookup.js";
 import type {
   SettingsDocument,
@@ -223,8 +224,10 @@ export class ReplicatedSettings implements Service {
     try {
       run();
     } catch (err) {
-      const text =
-        "could not process the cluster-wide settings. Hint: this is a bug in Quorate; please report this log line.";
+      const text = withHint(
+        "could not process the cluster-wide settings",
+        "this is a bug in Quorate; please report this log line",
+      );
       this.context.log.logger.error({ err }, text);
     }
   }

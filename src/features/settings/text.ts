@@ -2,6 +2,7 @@
 
 import { diffArrays } from "diff";
 import { formatRefusal } from "../../admin_client/refusal.js";
+import { withHint } from "../../core/failure.js";
 import type {
   SettingsChangeJson,
   SettingsChangesJson,
@@ -80,7 +81,7 @@ export function planWarnings(outcome: SettingsChangeJson, { files }: Base, hasRo
   const lockedOut = byText(validations, ({ locked_out }) =>
     locked_out.map(({ user, database, address }) => `user ${user}, database ${database}, from ${address}`),
   );
-  const hint = hasRollback ? "" : ". Hint: --confirm-within 2m rolls the change back unless it is confirmed";
+  const hint = hasRollback ? undefined : "--confirm-within 2m rolls the change back unless it is confirmed";
   return [
     ...(files?.differences ?? []).map(
       ({ text }) =>
@@ -91,9 +92,12 @@ export function planWarnings(outcome: SettingsChangeJson, { files }: Base, hasRo
       ({ text, nodes }) =>
         `no effect on ${nodes}, where the node's own configuration or Quorate's minimum takes precedence: ${text}`,
     ),
-    ...lockedOut.map(
-      ({ text, nodes }, index) =>
-        `connected clients could not connect to ${nodes} again: ${text}${index === lockedOut.length - 1 ? hint : ""}`,
+    ...lockedOut.map(({ text, nodes }, index) =>
+      withHint(
+        `connected clients could not connect to ${nodes} again: ${text}`,
+        index === lockedOut.length - 1 ? hint : undefined,
+        "open",
+      ),
     ),
   ];
 }

@@ -32,8 +32,12 @@ export async function resumeUpgrade(node: NodeConfig, environment: NodeEnvironme
     await environment.lock.release();
     throw new Failure(
       "upgrade_failed",
-      `could not complete the major upgrade on this node: ${errorMessage(error)}. No data was deleted. Hint: fix the ` +
-        `error and start the sidecar again. If the other nodes are healthy, quorate reinit ${node.id} also repairs it.`,
+      `could not complete the major upgrade on this node: ${errorMessage(error)}. No data was deleted`,
+      {
+        hint:
+          `fix the error and start the sidecar again. If the other nodes are healthy, quorate reinit ${node.id} ` +
+          "also repairs it",
+      },
     );
   }
 }

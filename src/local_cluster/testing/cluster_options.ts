@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { parseDuration } from "../../config/units.js";
+import { Failure } from "../../core/failure.js";
 import type { Policy } from "../../core/ruleset/policy.js";
 import { chooseOsUser } from "../../platform/process/os_user.js";
 import { type FindBinariesOptions, findBinaries } from "../../postgres/binaries/binaries.js";
@@ -28,14 +29,18 @@ export interface CheckedOptions {
 export async function checkOptions(options: ClusterOptions): Promise<CheckedOptions> {
   const { nodes = NODES_MIN, policy: policyOption = "majority", detect } = options;
   if (!Number.isInteger(nodes) || nodes < NODES_MIN || nodes > NODES_MAX)
-    throw new Error(
-      `invalid value for nodes: ${nodes}. Hint: use ${NODES_MIN} to ${NODES_MAX} nodes, so that one can fail.`,
-    );
+    throw new Failure("INVALID_OPTION", `invalid value for nodes: ${nodes}`, {
+      hint: `use ${NODES_MIN} to ${NODES_MAX} nodes, so that one can fail`,
+    });
   const policy = parsePolicy(policyOption);
   if (policy === null)
-    throw new Error(`invalid value for policy: ${policyOption}. Hint: use majority, at_least:2 or zones:2.`);
+    throw new Failure("INVALID_OPTION", `invalid value for policy: ${policyOption}`, {
+      hint: "use majority, at_least:2 or zones:2",
+    });
   if (detect !== undefined && parseDuration(detect) === undefined)
-    throw new Error(`invalid value for detect: ${detect}. Hint: use a duration such as 500ms or 2s.`);
+    throw new Failure("INVALID_OPTION", `invalid value for detect: ${detect}`, {
+      hint: "use a duration such as 500ms or 2s",
+    });
   const settings = Object.entries(options.settings ?? {}).map(([name, value]) => [name, toSettingValue(value)]);
   return {
     nodes,
@@ -67,10 +72,11 @@ function binarySearchOptions(postgres: number | string): FindBinariesOptions {
   if (typeof postgres === "string" && postgres.startsWith("/")) return { configured: postgres };
   const major = Number(postgres);
   if (isSupported(major)) return { major };
-  throw new Error(
-    `invalid value for postgres: ${postgres}. Hint: use a major version from ${SUPPORTED_MAJORS}, ` +
-      `"system", "npm", or the absolute path of a directory with the binaries.`,
-  );
+  throw new Failure("INVALID_OPTION", `invalid value for postgres: ${postgres}`, {
+    hint:
+      `use a major version from ${SUPPORTED_MAJORS}, "system", "npm", or the absolute path of a directory ` +
+      "with the binaries",
+  });
 }
 
 /** @param ports as many as `portsNeeded` returns. */

@@ -1,3 +1,4 @@
+import { Failure } from "../../core/failure.js";
 import { createClusterDir, removeClusterDir } from "../cluster_dir.js";
 import { freePorts } from "../free_ports.js";
 import { portsNeeded } from "../plan.js";
@@ -16,9 +17,10 @@ export type { ClusterNode, ClusterOptions, Failover, TestCluster } from "./api.j
  */
 export async function startCluster(options: ClusterOptions = {}): Promise<TestCluster> {
   if (process.platform !== "linux")
-    throw new Error(
-      `quorate/testing is not supported on ${process.platform}: it requires /proc to find the cluster's ` +
-        "processes. Hint: run these tests on Linux or in a container.",
+    throw new Failure(
+      "UNSUPPORTED_PLATFORM",
+      `quorate/testing is not supported on ${process.platform}: it requires /proc to find the cluster's processes`,
+      { hint: "run these tests on Linux or in a container" },
     );
   options.signal?.throwIfAborted();
   const checked = await checkOptions(options);

@@ -1,7 +1,9 @@
 /** Runs PgBouncer and its agent in front of the cluster, as on an application host (docs/connecting/pgbouncer.md). */
+
 import { closeSync, constants, openSync } from "node:fs";
 import { mkdir, open } from "node:fs/promises";
 import { join } from "node:path";
+import { Failure } from "../../core/failure.js";
 import { chooseOsUser } from "../../platform/process/os_user.js";
 import { requireChild } from "../../platform/process/start_child.js";
 import type { ClusterPaths } from "../cluster_dir.js";
@@ -35,19 +37,19 @@ export interface PoolerTask {
 /** @throws if PgBouncer is not installed. */
 export function findBouncer(binary = findBinary("pgbouncer")): string {
   if (binary !== null) return binary;
-  throw new Error(
-    "could not start the pooler: PgBouncer is not installed. Hint: install the `pgbouncer` package, or remove " +
-      "`pooler: true`.",
-  );
+  throw new Failure("POOLER_FAILED", "could not start the pooler: PgBouncer is not installed", {
+    hint: "install the `pgbouncer` package, or remove `pooler: true`",
+  });
 }
 
 /** Starts PgBouncer and its agent without waiting for them. They are stopped with the rest of the cluster. */
 export async function startPooler(paths: ClusterPaths, binary: string, port: number): Promise<void> {
   const directory = join(paths.dir, POOLER);
   if (join(directory, `.s.PGSQL.${port}`).length > SOCKET_PATH_MAX)
-    throw new Error(
-      `could not start the pooler: path ${directory} is too long for a Unix-domain socket. Hint: set TMPDIR to a ` +
-        "shorter path.",
+    throw new Failure(
+      "POOLER_FAILED",
+      `could not start the pooler: path ${directory} is too long for a Unix-domain socket`,
+      { hint: "set TMPDIR to a shorter path" },
     );
   const { uid, gid } = await chooseOsUser({});
   await mkdir(directory, { mode: 0o700 });

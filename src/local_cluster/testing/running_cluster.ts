@@ -1,4 +1,5 @@
 import pg from "pg";
+import { Failure, withHint } from "../../core/failure.js";
 import type { HandoverResult } from "../../core/messages/admin_requests.js";
 import { ADMIN_CALLS, sendAdminRequest } from "../../grpc/admin_request_client.js";
 import { errorMessage } from "../../platform/errors.js";
@@ -71,9 +72,9 @@ export class RunningCluster implements TestCluster {
   get poolerUri(): string {
     const { pooler, port } = this.#running;
     if (pooler === null)
-      throw new Error(
-        "poolerUri is not available: PgBouncer was not started. Hint: use startCluster({ pooler: true }).",
-      );
+      throw new Failure("LOCAL_CLUSTER_FAILED", "poolerUri is not available: PgBouncer was not started", {
+        hint: "use startCluster({ pooler: true })",
+      });
     return this.uri.replace(`${HOST}:${port}`, `${HOST}:${pooler.port}`);
   }
 
@@ -127,13 +128,15 @@ export class RunningCluster implements TestCluster {
   switchover(to?: string): Promise<Failover> {
     if (to !== undefined && !this.nodes.some(({ id }) => id === to)) {
       const ids = this.nodes.map(({ id }) => id).join(", ");
-      return Promise.reject(new Error(`unknown node ${to}. Hint: use one of ${ids}.`));
+      return Promise.reject(new Failure("LOCAL_CLUSTER_FAILED", `unknown node ${to}`, { hint: `use one of ${ids}` }));
     }
     return this.#serialized(async () => {
       const from = leaderOf(await this.#heal()).id;
       // Otherwise the request would be refused and retried until the timeout.
       if (to === from)
-        throw new Error(`${from} is already the leader. Hint: specify another node, or omit the argument.`);
+        throw new Failure("LOCAL_CLUSTER_FAILED", `${from} is already the leader`, {
+          hint: "specify another node, or omit the argument",
+        });
       const leader = await this.#switchOver(from, to ?? null);
       await this.#write();
       return { from, to: leader };
@@ -205,8 +208,11 @@ export class RunningCluster implements TestCluster {
         if (result.kind === "failed")
           throw new Error(`switchover failed and ${result.leader} is the leader: ${result.reason}`);
         if (result.kind === "unknown")
-          throw new Error(`outcome of the switchover is unknown: ${result.reason}. Hint: ${result.nextStep}`);
-        refusal = `${result.refusal.reason}. Hint: ${result.refusal.nextStep}`;
+          throw new Failure("LOCAL_CLUSTER_FAILED", `outcome of the switchover is unknown: ${result.reason}`, {
+            hint: result.nextStep,
+            layout: "open",
+          });
+        refusal = withHint(result.refusal.reason, result.refusal.nextStep, "open");
         return null;
       },
       { what: () => `${from} to accept the switchover: ${refusal}`, deadlineMs: SWITCHOVER_MS, signal: this.#signal },
@@ -277,7 +283,10 @@ export class RunningCluster implements TestCluster {
     this.#stopping.abort(new Error("the cluster was stopped"));
     await this.#operations.idle();
     const left = await this.#running.supervisor.end();
-    if (left.length > 0) throw new Error(`could not clean up: ${left.join("; ")}. Hint: remove these manually.`);
+    if (left.length > 0)
+      throw new Failure("LOCAL_CLUSTER_FAILED", `could not clean up: ${left.join("; ")}`, {
+        hint: "remove these manually",
+      });
   }
 }
 
@@ -287,7 +296,11 @@ export class RunningCluster implements TestCluster {
  */
 function requireSettings({ nodes }: LocalStatus): void {
   const refused = nodes.flatMap(({ troubles }) => troubles ?? []).find(({ code }) => code === "setting_refused");
-  if (refused !== undefined) throw new Error(`invalid value for settings: ${refused.text}. Hint: ${refused.next}`);
+  if (refused !== undefined)
+    throw new Failure("LOCAL_CLUSTER_FAILED", `invalid value for settings: ${refused.text}`, {
+      hint: refused.next,
+      layout: "open",
+    });
 }
 
 const FROZEN_MS = 5_000;

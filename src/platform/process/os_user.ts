@@ -63,9 +63,11 @@ export async function chooseOsUser(options: ChooseOsUserOptions): Promise<OsUser
     const user = await findUserByName(name);
     if (user !== null && user.uid !== 0) return user;
   }
-  throw new Error(
-    "could not find an OS user for PostgreSQL: PostgreSQL cannot run as root, and neither `postgres` nor " +
-      "`nobody` exists. Hint: create a user (useradd --system postgres) or set QUORATE_OS_USER.",
+  throw new Failure(
+    "UNKNOWN_OS_USER",
+    "could not find an OS user for PostgreSQL: PostgreSQL cannot run as root, and neither `postgres` nor `nobody` " +
+      "exists",
+    { hint: "create a user (useradd --system postgres) or set QUORATE_OS_USER" },
   );
 }
 
@@ -74,10 +76,10 @@ function currentUser(): OsUser {
     const info = userInfo();
     return { name: info.username, uid: info.uid, gid: info.gid, drop: false };
   } catch (cause) {
-    throw new Error(
-      `could not look up user ID ${process.geteuid?.()}: PostgreSQL requires an entry in the passwd database. ` +
-        "Hint: add an entry, supply one with nss_wrapper, or run as another user.",
-      { cause },
+    throw new Failure(
+      "UNKNOWN_OS_USER",
+      `could not look up user ID ${process.geteuid?.()}: PostgreSQL requires an entry in the passwd database`,
+      { hint: "add an entry, supply one with nss_wrapper, or run as another user", cause },
     );
   }
 }
@@ -89,9 +91,10 @@ async function ownerOf(dataDir: string | null): Promise<OsUser | null> {
     if (uid === 0) return null;
     const user = (await passwdEntries()).find((entry) => entry.uid === uid);
     if (user === undefined)
-      throw new Error(
-        `could not look up the owner of ${dataDir}: user ID ${uid} has no passwd entry. Hint: add an entry or ` +
-          "change the owner.",
+      throw new Failure(
+        "UNKNOWN_OS_USER",
+        `could not look up the owner of ${dataDir}: user ID ${uid} has no passwd entry`,
+        { hint: "add an entry or change the owner" },
       );
     return user;
   } catch (error) {

@@ -141,12 +141,10 @@ export function signal(id: ProcessId, name: NodeJS.Signals): boolean {
     return true;
   } catch (error) {
     if (error instanceof Error && "code" in error && error.code === "ESRCH") return false;
-    throw new Error(
-      `could not send ${name} to process ${id.pid}. Hint: run the sidecar as the PostgreSQL OS user or as root.`,
-      {
-        cause: error,
-      },
-    );
+    throw new Failure("SIGNAL_FAILED", `could not send ${name} to process ${id.pid}`, {
+      hint: "run the sidecar as the PostgreSQL OS user or as root",
+      cause: error,
+    });
   }
 }
 

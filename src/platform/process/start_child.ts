@@ -5,7 +5,9 @@
  * - It returns a child without a PID, as for ENOENT and EAGAIN. In some versions of Node.js, `kill` on that child signals
  *   PID 0, which means the whole process group of the caller.
  */
+
 import { type ChildProcess, type SpawnOptions, spawn } from "node:child_process";
+import { Failure } from "../../core/failure.js";
 
 export type StartedChild = ChildProcess & { readonly pid: number };
 
@@ -32,7 +34,7 @@ export function startChild(
 export function requireChild(program: string, args: readonly string[], options: SpawnOptions): StartedChild {
   const child = startChild(program, args, options, () => undefined);
   if (child !== null) return child;
-  throw new Error(
-    `could not start ${program}. Hint: check that it exists, and the limits on processes and open files.`,
-  );
+  throw new Failure("START_FAILED", `could not start ${program}`, {
+    hint: "check that it exists, and the limits on processes and open files",
+  });
 }

@@ -1,5 +1,7 @@
 /** Switches a root process to an unprivileged user, temporarily or permanently. */
+
 import { userInfo } from "node:os";
+import { Failure } from "../../core/failure.js";
 import type { OsUser } from "./os_user.js";
 
 type UserIds = Pick<OsUser, "name" | "uid" | "gid">;
@@ -29,9 +31,10 @@ export function switchUserPermanently({ name, uid, gid }: UserIds): void {
   process.setgid?.(gid);
   process.setuid?.(uid);
   if (process.getuid?.() !== uid || process.geteuid?.() !== uid || process.getegid?.() !== gid || canRegainRoot())
-    throw new Error(
-      "could not drop root privileges permanently: the process can still regain root after switching to user " +
-        `${name}. Hint: remove the capability CAP_SETUID from ${name}, or start the process as ${name}.`,
+    throw new Failure(
+      "SWITCH_USER_FAILED",
+      `could not drop root privileges permanently: the process can still regain root after switching to user ${name}`,
+      { hint: `remove the capability CAP_SETUID from ${name}, or start the process as ${name}` },
     );
   // Commands run by PostgreSQL, such as archive_command, look for their files in the user's home directory.
   const { homedir, username, shell } = userInfo();

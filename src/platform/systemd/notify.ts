@@ -2,6 +2,7 @@
  * Notifications for a systemd service of `Type=notify`. Node.js cannot send datagrams over Unix sockets, so
  * `systemd-notify` sends them. https://www.freedesktop.org/software/systemd/man/latest/sd_notify.html
  */
+import { withHint } from "../../core/failure.js";
 import { Periodic } from "../periodic.js";
 import { programOutput } from "../process/run_program.js";
 
@@ -77,7 +78,7 @@ export class ServiceManager {
     if (this.warned) return;
     this.warned = true;
     this.options.warn(
-      `could not notify systemd: ${error.message}. Hint: if it is not available, use Type=simple in the unit.`,
+      withHint(`could not notify systemd: ${error.message}`, "if it is not available, use Type=simple in the unit"),
     );
   }
 }

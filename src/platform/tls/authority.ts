@@ -1,4 +1,5 @@
 // Must be imported before @peculiar/x509, which needs it at load time.
+import { Failure } from "../../core/failure.js";
 import "reflect-metadata";
 import { webcrypto } from "node:crypto";
 import { isIP } from "node:net";
@@ -171,10 +172,10 @@ async function importPrivateKey(pem: string): Promise<webcrypto.CryptoKey> {
     if (der === undefined) throw new Error("no PEM block found");
     return await webcrypto.subtle.importKey("pkcs8", der, ALGORITHM, false, ["sign"]);
   } catch (cause) {
-    throw new Error(
-      "could not import the CA key: it was not created by `quorate tls init` (ECDSA P-256, PKCS #8, PEM). Hint: " +
-        "use another --dir.",
-      { cause },
+    throw new Failure(
+      "INVALID_CA_KEY",
+      "could not import the CA key: it was not created by `quorate tls init` (ECDSA P-256, PKCS #8, PEM)",
+      { hint: "use another --dir", cause },
     );
   }
 }

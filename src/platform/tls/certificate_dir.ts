@@ -153,15 +153,13 @@ async function readPair({ cert, key }: CertificatePair): Promise<CertificatePair
   const [certText, keyText] = [await readPem(cert), await readPem(key)];
   if (certText === null && keyText === null) return null;
   if (keyText === null)
-    throw new Failure(
-      "INVALID_CERTIFICATE_DIR",
-      `private key ${key} is missing for certificate ${cert}. Hint: restore the key, or use another directory.`,
-    );
+    throw new Failure("INVALID_CERTIFICATE_DIR", `private key ${key} is missing for certificate ${cert}`, {
+      hint: "restore the key, or use another directory",
+    });
   if (certText === null)
-    throw new Failure(
-      "INVALID_CERTIFICATE_DIR",
-      `certificate ${cert} is missing for private key ${key}. Hint: restore the certificate, or move the key aside.`,
-    );
+    throw new Failure("INVALID_CERTIFICATE_DIR", `certificate ${cert} is missing for private key ${key}`, {
+      hint: "restore the certificate, or move the key aside",
+    });
   return { cert: certText, key: keyText };
 }
 

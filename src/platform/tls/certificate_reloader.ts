@@ -1,3 +1,4 @@
+import { withHint } from "../../core/failure.js";
 import type { Duty } from "../duties.js";
 import { errorMessage } from "../errors.js";
 import { Periodic } from "../periodic.js";
@@ -134,9 +135,10 @@ export class CertificateReloader implements TlsSource {
     if (expiry === null || nowMs - this.lastExpiryWarningMs < EXPIRY_WARNING_INTERVAL_MS) return;
     this.lastExpiryWarningMs = nowMs;
     const fields = { mark: "tls_expires", until: new Date(this.material.notAfterMs).toISOString() };
-    const text =
-      `TLS certificate ${this.options.paths.cert} ${expiry}. Hint: renew the certificate; it is reloaded without a ` +
-      "restart.";
+    const text = withHint(
+      `TLS certificate ${this.options.paths.cert} ${expiry}`,
+      "renew the certificate; it is reloaded without a restart",
+    );
     if (this.material.notAfterMs <= nowMs) this.options.log.error(fields, text);
     else this.options.log.warn(fields, text);
   }

@@ -5,6 +5,7 @@ import { createRequire } from "node:module";
 import { homedir } from "node:os";
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
+import { Failure } from "../../core/failure.js";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/process/os_user.js";
@@ -137,9 +138,10 @@ async function isTrustedCopy(copy: string): Promise<boolean> {
   try {
     const info = await lstat(copy);
     if (info.isDirectory() && info.uid === process.geteuid?.() && (info.mode & 0o022) === 0) return true;
-    throw new Error(
-      `could not use the cached PostgreSQL binaries: ${copy} is owned by another user or is writable by others. ` +
-        "Hint: remove it, so that the binaries are copied again.",
+    throw new Failure(
+      "NPM_BINARIES_FAILED",
+      `could not use the cached PostgreSQL binaries: ${copy} is owned by another user or is writable by others`,
+      { hint: "remove it, so that the binaries are copied again" },
     );
   } catch (error) {
     if (hasCode(error, "ENOENT")) return false;

@@ -25,8 +25,8 @@ export class BackupNotices {
     else if (isRequiredPath(path))
       throw new Failure(
         "clone_refused",
-        `${normalize(path)} on the source is a symbolic link, which PostgreSQL omits from base backups. Hint: ` +
-          "stop the source node, replace the link with the directory itself, and start the node again.",
+        `${normalize(path)} on the source is a symbolic link, which PostgreSQL omits from base backups`,
+        { hint: "stop the source node, replace the link with the directory itself, and start the node again" },
       );
   }
 

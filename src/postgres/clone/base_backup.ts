@@ -5,7 +5,7 @@ import { constants } from "node:fs";
 import { access, mkdir, rename, rm, symlink } from "node:fs/promises";
 import { dirname, extname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { Failure, type FailureOptions } from "../../core/failure.js";
+import { Failure, type FailureOptions, withHint } from "../../core/failure.js";
 import { KEEP_FREE_BYTES } from "../../platform/disk_space.js";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { errorMessage } from "../../platform/errors.js";
@@ -107,10 +107,9 @@ export async function writeClone(
   try {
     options.signal?.throwIfAborted();
     if (options.replaces !== undefined && (await isMountPoint(resolve(options.replaces))))
-      throw new CloneFailed(
-        `could not clone: ${options.replaces} is a mount point and cannot be replaced. Hint: mount the disk on ` +
-          "the parent directory.",
-      );
+      throw new CloneFailed(`could not clone: ${options.replaces} is a mount point and cannot be replaced`, {
+        hint: "mount the disk on the parent directory",
+      });
     await markIncomplete(markerOptions);
     await mkdir(cloneDir, { mode: 0o700 });
     created = true;
@@ -142,8 +141,8 @@ export async function discardClone(dir: string): Promise<void> {
     case "none":
       if (await exists(cloneDir))
         throw new CloneFailed(
-          `clone directory ${cloneDir} already exists and was not created by a sidecar. Hint: move it away.`,
-          {},
+          `clone directory ${cloneDir} already exists and was not created by a sidecar`,
+          { hint: "move it away" },
           "foreign_directory",
         );
       return;
@@ -253,8 +252,10 @@ async function canFork({ warn }: BaseBackupOptions): Promise<boolean> {
     return true;
   } catch (cause) {
     warn?.(
-      "could not start the clone in a child process, so it runs in the sidecar and can delay heartbeats. Hint: " +
-        "install Quorate and Node.js where the PostgreSQL user can read them, and restart the sidecar.",
+      withHint(
+        "could not start the clone in a child process, so it runs in the sidecar and can delay heartbeats",
+        "install Quorate and Node.js where the PostgreSQL user can read them, and restart the sidecar",
+      ),
       cause,
     );
     return false;
@@ -319,29 +320,37 @@ function describeFailure(
       "discarded."
     );
   if (last.code === SOURCE_UNREADABLE)
-    return (
-      `could not clone from ${host}:${port}: ${last.reason}. Hint: on the source, make that path readable for the ` +
-      "operating system user of PostgreSQL. If PostgreSQL did not create it, move it out of the data directory instead."
+    return withHint(
+      `could not clone from ${host}:${port}: ${last.reason}`,
+      "on the source, make that path readable for the operating system user of PostgreSQL. If PostgreSQL did not " +
+        "create it, move it out of the data directory instead",
     );
   if (last.code === NETWORK_STALLED)
-    return (
-      `could not clone from ${host}:${port}: ${last.reason}. Hint: check the network between the two hosts, and its ` +
-      "MTU: small packets arrive, so large ones are probably dropped."
+    return withHint(
+      `could not clone from ${host}:${port}: ${last.reason}`,
+      "check the network between the two hosts, and its MTU: small packets arrive, so large ones are probably dropped",
     );
   if (last.code === SOURCE_STALLED)
-    return `could not clone from ${host}:${port}: ${last.reason}. Hint: check the source's disk and server log, and the network.`;
+    return withHint(
+      `could not clone from ${host}:${port}: ${last.reason}`,
+      "check the source's disk and server log, and the network",
+    );
   if (last.code === "ENOSPC")
-    return `not enough disk space to clone from ${host}:${port} ${last.reason}. Hint: free disk space, then try again.`;
+    return withHint(
+      `not enough disk space to clone from ${host}:${port} ${last.reason}`,
+      "free disk space, then try again",
+    );
   if (last.code === SLOT_LIMIT_EXCEEDED)
-    return (
-      `could not clone from ${host}:${port}: ${last.reason}. Hint: increase rejoin.keep_wal, and the source's free disk ` +
-      "space if that lowers the limit. Or make the clone faster, for example with rejoin.max_rate."
+    return withHint(
+      `could not clone from ${host}:${port}: ${last.reason}`,
+      "increase rejoin.keep_wal, and the source's free disk space if that lowers the limit. Or make the clone " +
+        "faster, for example with rejoin.max_rate",
     );
   if (last.reason.startsWith("getaddrinfo "))
-    return `could not clone from ${host}:${port}: could not resolve the host name (${last.reason}). Hint: ${DNS_HINT}.`;
-  return (
-    `could not clone from ${host}:${port}: ${last.reason}. Hint: check that the source is running and accepts ` +
-    `replication connections from ${options.source.user}, then try again.`
+    return withHint(`could not clone from ${host}:${port}: could not resolve the host name (${last.reason})`, DNS_HINT);
+  return withHint(
+    `could not clone from ${host}:${port}: ${last.reason}`,
+    `check that the source is running and accepts replication connections from ${options.source.user}, then try again`,
   );
 }
 

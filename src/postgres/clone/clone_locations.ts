@@ -9,7 +9,7 @@
 import { access, constants, mkdir, readdir, symlink } from "node:fs/promises";
 import { userInfo } from "node:os";
 import { dirname, isAbsolute, join } from "node:path";
-import { Failure } from "../../core/failure.js";
+import { Failure, withHint } from "../../core/failure.js";
 import { privileged } from "../../platform/deployment.js";
 import { hasCode } from "../../platform/errors.js";
 import { shellQuote } from "../../platform/shell_quote.js";
@@ -121,27 +121,31 @@ async function prepareTablespaceDir(path: string): Promise<string | null> {
     await mkdir(path, { mode: 0o700 });
   } catch (error) {
     if (!hasCode(error, "EEXIST"))
-      return (
-        `the directory could not be created. Hint: mount its disk, or run ` +
-        `\`${privileged(`install -d -m 700 -o ${userName()} ${shellQuote(path)}`)}\``
+      return withHint(
+        "the directory could not be created",
+        `mount its disk, or run \`${privileged(`install -d -m 700 -o ${userName()} ${shellQuote(path)}`)}\``,
+        "open",
       );
   }
   try {
     await access(path, constants.R_OK | constants.W_OK | constants.X_OK);
   } catch {
-    return (
-      `the PostgreSQL user cannot write to the directory. Hint: mount its disk, or run ` +
-      `\`${privileged(`chown ${userName()} ${shellQuote(path)}`)}\``
+    return withHint(
+      "the PostgreSQL user cannot write to the directory",
+      `mount its disk, or run \`${privileged(`chown ${userName()} ${shellQuote(path)}`)}\``,
+      "open",
     );
   }
   const names = await readdir(path);
   const existing = names.filter(isTablespaceVersionDir);
   if (existing.length > 0)
-    return (
-      "the directory already contains a tablespace, from another node or from this node's earlier data. Hint: make " +
-      `sure that no PostgreSQL server uses it, then run \`${renameCommand(path, existing)}\``
+    return withHint(
+      "the directory already contains a tablespace, from another node or from this node's earlier data",
+      `make sure that no PostgreSQL server uses it, then run \`${renameCommand(path, existing)}\``,
+      "open",
     );
-  if (names.some(isStaged)) return "another clone is writing to the directory. Hint: give each node its own directory";
+  if (names.some(isStaged))
+    return withHint("another clone is writing to the directory", "give each node its own directory", "open");
   return null;
 }
 

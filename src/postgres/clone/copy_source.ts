@@ -159,11 +159,9 @@ async function checkVersion(client: Client, major: number): Promise<void> {
   );
   const source = Math.trunc(Number(rows[0]?.server_version_num) / 10_000);
   if (source === major) return;
-  throw new Failure(
-    "clone_refused",
-    `the source runs PostgreSQL ${source}, but this node has PostgreSQL ${major}. Hint: install PostgreSQL ` +
-      `${source} on this node, or set postgres.bin_dir to its directory.`,
-  );
+  throw new Failure("clone_refused", `the source runs PostgreSQL ${source}, but this node has PostgreSQL ${major}`, {
+    hint: `install PostgreSQL ${source} on this node, or set postgres.bin_dir to its directory`,
+  });
 }
 
 /** Creates the clone's target directories and checks the free space on each of their disks. */

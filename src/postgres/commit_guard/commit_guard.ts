@@ -1,4 +1,5 @@
 /** Decides whether the node's server loads the commit guard: design/replication.md#commit-guard */
+import { withHint } from "../../core/failure.js";
 import { lookUp } from "../../core/lookup.js";
 import type { PostgresReport } from "../../core/messages/postgres.js";
 import type { Problem, ReportProblems } from "../../core/messages/postgres_facts.js";
@@ -111,7 +112,7 @@ export class CommitGuard {
     const problem = typeof verdict === "string" ? null : verdict;
     if ((problem?.text ?? null) !== this.reported) {
       this.reported = problem?.text ?? null;
-      if (problem !== null) warn(`${problem.text}. Hint: ${problem.next}`, problem.code);
+      if (problem !== null) warn(withHint(problem.text, problem.next, "open"), problem.code);
       reportProblems("commit_guard", problem === null ? [] : [problem]);
     }
     const isUsable = problem === null;

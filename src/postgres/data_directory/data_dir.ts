@@ -26,9 +26,10 @@ export async function hasDataOrIsEmpty(dataDir: string): Promise<boolean> {
   if (entries.length === 1 && (await linkTarget(join(dataDir, WAL_LINK))) !== null) return false;
   const present = entries.includes("PG_VERSION");
   if (!present && (await isMountPoint(dataDir)))
-    throw new Error(
-      `${dataDir} is a mount point, but the sidecar must create the data directory itself. Hint: mount the disk ` +
-        "on the parent directory.",
+    throw new Failure(
+      "INVALID_DATA_DIR",
+      `${dataDir} is a mount point, but the sidecar must create the data directory itself`,
+      { hint: "mount the disk on the parent directory" },
     );
   if (!present && entries.length > 0) {
     throw new Failure(

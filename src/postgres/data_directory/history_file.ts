@@ -2,6 +2,7 @@
 
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { withHint } from "../../core/failure.js";
 import { RECLONE_HINT } from "../../core/hints.js";
 import { type Ancestor, type History, validateHistory } from "../../core/wal/history.js";
 import { formatLsn, type Lsn, parseLsn } from "../../core/wal/lsn.js";
@@ -70,7 +71,7 @@ function parseParentLine(line: string): Ancestor | undefined {
 }
 
 function refused(file: string, detail: string): HistoryFile {
-  return { kind: "refused", reason: `invalid timeline history file ${file}: ${detail}. Hint: ${RECLONE_HINT}.` };
+  return { kind: "refused", reason: withHint(`invalid timeline history file ${file}: ${detail}`, RECLONE_HINT) };
 }
 
 function quote(line: string): string {
@@ -117,7 +118,7 @@ export async function readHistory(dataDir: string, timeline: Term): Promise<Hist
     if (hasCode(error, "ENOENT")) return { kind: "missing" };
     return {
       kind: "refused",
-      reason: `could not read timeline history file ${file}: ${String(error)}. Hint: check the file's owner.`,
+      reason: withHint(`could not read timeline history file ${file}: ${String(error)}`, "check the file's owner"),
     };
   }
 }

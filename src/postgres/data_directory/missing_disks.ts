@@ -5,7 +5,7 @@
 
 import { access, constants, mkdir, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { Failure } from "../../core/failure.js";
+import { Failure, withHint } from "../../core/failure.js";
 import { privileged } from "../../platform/deployment.js";
 import { hasCode } from "../../platform/errors.js";
 import { exists, readIfExists } from "../../platform/exists.js";
@@ -72,7 +72,7 @@ async function mappedTablespaces(dataDir: string): Promise<ExternalDir[]> {
 /** Returns null if the directory is present and writable. */
 export async function checkExternalDir(part: ExternalDir): Promise<string | null> {
   const fault = await findFault(part);
-  return fault && `${fault.reason}. Hint: ${fault.hint}.`;
+  return fault && withHint(fault.reason, fault.hint);
 }
 
 async function findFault({ link, path }: ExternalDir): Promise<DirectoryFault | null> {
@@ -115,9 +115,11 @@ const FOREIGN_DIRECTORY = /FATAL: +could not set permissions on directory "(\/[^
 export async function createMissingTablespaceDir(lastRunLog: string, user: OsUser): Promise<void> {
   const foreign = FOREIGN_DIRECTORY.exec(lastRunLog)?.[1];
   if (foreign !== undefined && (await stat(foreign).catch(() => user)).uid !== user.uid)
-    throw new Error(
+    throw new Failure(
+      "DISK_MISSING",
       `could not start PostgreSQL: the leader created a tablespace in ${foreign}, which belongs to another user ` +
-        `on this node. Hint: run \`${privileged(`chown ${user.name} ${shellQuote(foreign)}`)}\``,
+        "on this node",
+      { hint: `run \`${privileged(`chown ${user.name} ${shellQuote(foreign)}`)}\``, layout: "open" },
     );
   const path = MISSING_DIRECTORY.exec(lastRunLog)?.[1];
   if (path === undefined) return;
@@ -126,10 +128,14 @@ export async function createMissingTablespaceDir(lastRunLog: string, user: OsUse
     await chownToUser(user, path);
   } catch (cause) {
     if (hasCode(cause, "EEXIST")) return;
-    throw new Error(
-      `could not start PostgreSQL: the leader created a tablespace in ${path}, which does not exist on this ` +
-        `node. Hint: mount its disk, or run \`${privileged(`install -d -m 700 -o ${user.name} ${shellQuote(path)}`)}\``,
-      { cause },
+    throw new Failure(
+      "DISK_MISSING",
+      `could not start PostgreSQL: the leader created a tablespace in ${path}, which does not exist on this node`,
+      {
+        hint: `mount its disk, or run \`${privileged(`install -d -m 700 -o ${user.name} ${shellQuote(path)}`)}\``,
+        layout: "open",
+        cause,
+      },
     );
   }
 }

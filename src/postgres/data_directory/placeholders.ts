@@ -1,6 +1,7 @@
 import { link, open, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { assert } from "../../core/assert.js";
+import { Failure } from "../../core/failure.js";
 import { RECLONE_HINT } from "../../core/hints.js";
 import type { Term } from "../../core/wal/position.js";
 import { syncDirectory } from "../../platform/durable_files.js";
@@ -33,9 +34,11 @@ export async function writePlaceholders({ dataDir, held, term, user }: Placehold
   const gap = term - held - 1n;
   if (gap === 0n) return 0;
   if (gap > GAP_MAX)
-    throw new Error(
+    throw new Failure(
+      "TIMELINE_GAP",
       `could not promote this standby: ${gap} terms (leader elections) have passed since timeline ${held}, but a ` +
-        `node can skip at most ${GAP_MAX}. Hint: ${RECLONE_HINT}.`,
+        `node can skip at most ${GAP_MAX}`,
+      { hint: RECLONE_HINT },
     );
   const wal = join(dataDir, "pg_wal");
   const source = join(wal, SOURCE);

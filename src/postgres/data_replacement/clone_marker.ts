@@ -1,8 +1,10 @@
 /** The marker file next to a clone records whether the clone is complete, and survives a crash of the sidecar. */
+
 import { randomBytes } from "node:crypto";
 import { rm } from "node:fs/promises";
 import { dirname, isAbsolute } from "node:path";
 import * as z from "zod";
+import { withHint } from "../../core/failure.js";
 import type { Lsn } from "../../core/wal/lsn.js";
 import { formatLsn, parseLsn } from "../../core/wal/lsn.js";
 import type { Term } from "../../core/wal/position.js";
@@ -99,9 +101,10 @@ export async function readCloneMarker(cloneDir: string): Promise<CloneMarker> {
 function damaged(path: string, detail: string): CloneMarker {
   return {
     kind: "damaged",
-    reason:
-      `could not read clone marker ${path}: ${detail}. Hint: inspect the clone directory next to it, then remove both ` +
-      "manually.",
+    reason: withHint(
+      `could not read clone marker ${path}: ${detail}`,
+      "inspect the clone directory next to it, then remove both manually",
+    ),
   };
 }
 

@@ -1,4 +1,5 @@
 /** Reports kept data in `quorate status` until it is removed. */
+import { withHint } from "../../core/failure.js";
 import type { Problem, ReportProblems } from "../../core/messages/postgres_facts.js";
 import { exists } from "../../platform/exists.js";
 import { Periodic } from "../../platform/periodic.js";
@@ -72,8 +73,10 @@ async function listProblems({ self, nodeDir }: Options, liveDir: string): Promis
 export async function damagedDataBlocker(dataDir: string): Promise<string | null> {
   const kept = await listKeptWithParts(dataDir, "damaged");
   if (kept.length === 0) return null;
-  return (
-    "the damaged data from an earlier reclone still exists. Hint: check this node's storage, then move that data " +
-    `elsewhere or run \`${removeCommand(kept)}\`. The node is then recloned automatically`
+  return withHint(
+    "the damaged data from an earlier reclone still exists",
+    `check this node's storage, then move that data elsewhere or run \`${removeCommand(kept)}\`. The node is then ` +
+      "recloned automatically",
+    "open",
   );
 }

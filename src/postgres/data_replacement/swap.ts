@@ -124,11 +124,10 @@ export async function checkOldDirNotOnlyCopy({
 }
 
 function oldDirExistsError({ dataDir, oldDir }: Pick<SwapPaths, "dataDir" | "oldDir">): Failure {
-  return new Failure(
-    "SWAP_REFUSED",
-    `${oldDir} may be the only copy of its data, and the clone needs this path. Hint: run mv ` +
-      `${shellQuote(oldDir)} ${shellQuote(`${dataDir}.kept`)}`,
-  );
+  return new Failure("SWAP_REFUSED", `${oldDir} may be the only copy of its data, and the clone needs this path`, {
+    hint: `run mv ${shellQuote(oldDir)} ${shellQuote(`${dataDir}.kept`)}`,
+    layout: "open",
+  });
 }
 
 /**
@@ -158,8 +157,8 @@ export async function finishSwap(dataDir: string, user: OsUser): Promise<"nothin
   if (!(await exists(data)) || (hadData && !(await exists(oldDir)))) {
     throw new Failure(
       "SWAP_REFUSED",
-      `could not complete an interrupted swap with a clone: ${data} or ${oldDir} is missing. Hint: restore the ` +
-        `directory, then remove ${swapMarkerPath(data)}.`,
+      `could not complete an interrupted swap with a clone: ${data} or ${oldDir} is missing`,
+      { hint: `restore the directory, then remove ${swapMarkerPath(data)}` },
     );
   }
   await removeCloneMarker(cloneDir);
@@ -213,8 +212,8 @@ export function swapMarkerPath(dataDir: string): string {
 async function readSwapMarker(dataDir: string): Promise<Intent | null> {
   const path = swapMarkerPath(dataDir);
   return readIntactJsonFile(path, INTENT).catch((cause: unknown) => {
-    const hint = "Hint: inspect the directories next to it, then remove it manually.";
-    throw new Failure("SWAP_REFUSED", `could not read swap marker ${path}. ${hint}`, { cause });
+    const hint = "inspect the directories next to it, then remove it manually";
+    throw new Failure("SWAP_REFUSED", `could not read swap marker ${path}`, { hint, cause });
   });
 }
 
@@ -230,20 +229,14 @@ export async function renameDurably(from: string, to: string): Promise<void> {
     await rename(from, to);
   } catch (cause) {
     if (hasCode(cause, "EXDEV"))
-      throw new Failure(
-        "SWAP_REFUSED",
-        `could not rename ${from} to ${to}: they are on different file systems. Hint: keep the clone next to the ` +
-          "data directory.",
-        { cause },
-      );
-    throw new Failure(
-      "SWAP_REFUSED",
-      `could not rename ${from} to ${to}. Nothing was deleted. Hint: remove whatever prevents the rename, then ` +
-        "restart the sidecar.",
-      {
+      throw new Failure("SWAP_REFUSED", `could not rename ${from} to ${to}: they are on different file systems`, {
+        hint: "keep the clone next to the data directory",
         cause,
-      },
-    );
+      });
+    throw new Failure("SWAP_REFUSED", `could not rename ${from} to ${to}. Nothing was deleted`, {
+      hint: "remove whatever prevents the rename, then restart the sidecar",
+      cause,
+    });
   }
   for (const parent of new Set([dirname(from), dirname(to)])) await syncDirectory(parent);
 }

@@ -3,6 +3,7 @@
  * design/regions.md#forks
  */
 
+import { withHint } from "../../core/failure.js";
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import { removalAlong } from "../../core/view/forks.js";
 import type { History } from "../../core/wal/history.js";
@@ -147,7 +148,7 @@ export class ArchiveForkCheck {
     // A long listing may include the timeline of this node's successor.
     for (const { code, text, next } of leaderHistory()?.timeline === timeline ? problems : [])
       if (!before?.problems.some((known) => known.text === text))
-        logEvent?.({ level: "error", mark: "archive_forked", text: `${text}. Hint: ${next}.`, data: { code } });
+        logEvent?.({ level: "error", mark: "archive_forked", text: withHint(text, next), data: { code } });
     findings.byRepository.set(repository, { wasTaken, problems });
     findings.dueMs = Math.max(
       findings.dueMs,

@@ -6,6 +6,7 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import * as z from "zod";
+import { withHint } from "../../core/failure.js";
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import type { ProblemSource } from "../../core/messages/problem_sources.js";
 import { sameItems } from "../../core/shallow_equal.js";
@@ -189,8 +190,11 @@ export class Consumers {
     await this.trackSlots(plan.ofLeader);
     for (const { slot_name, database } of plan.gone)
       this.options.warn(
-        `dropped logical slot ${slot_name} (${database}) because this node is no longer the leader, and the new ` +
-          "leader has no slot with that name. Hint: recreate it on the leader and resynchronize the subscriber.",
+        withHint(
+          `dropped logical slot ${slot_name} (${database}) because this node is no longer the leader, and the new ` +
+            "leader has no slot with that name",
+          "recreate it on the leader and resynchronize the subscriber",
+        ),
         null,
       );
     const { slots } = await userSlots(session);

@@ -1,5 +1,6 @@
 /** Evaluates the free space of the node's disks, for other nodes and for `quorate status`. */
 
+import { withHint } from "../../core/failure.js";
 import type { DiskSpace, Problem } from "../../core/messages/postgres_facts.js";
 import { errorMessage, hasCode } from "../../platform/errors.js";
 import { formatMegabytes, MB } from "../../platform/format.js";
@@ -130,11 +131,16 @@ export function describeNoSpace(error: unknown, diskSpace: DiskSpaceStatus | nul
     const free = diskSpace.lacksInodes ? `${freeInodes} inodes` : megabytes(freeBytes);
     // Without an explicit out-of-space error, the original error may be the real cause.
     const detail = isNoSpace ? "" : ` (original error: ${errorMessage(error)})`;
-    return `no space left on device: ${free} free in ${path}${detail}. Hint: enlarge the disk, or remove files from it.`;
+    return withHint(
+      `no space left on device: ${free} free in ${path}${detail}`,
+      "enlarge the disk, or remove files from it",
+    );
   }
   return isNoSpace
-    ? `no space left on device at the time of the operation: ${errorMessage(error)}. Hint: find out what is filling the ` +
-        "disk."
+    ? withHint(
+        `no space left on device at the time of the operation: ${errorMessage(error)}`,
+        "find out what is filling the disk",
+      )
     : null;
 }
 

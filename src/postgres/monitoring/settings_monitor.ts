@@ -1,3 +1,4 @@
+import { Failure } from "../../core/failure.js";
 import { sameItems } from "../../core/shallow_equal.js";
 import type { Duty } from "../../platform/duties.js";
 import { errorMessage } from "../../platform/errors.js";
@@ -106,7 +107,9 @@ export class SettingsMonitor {
     return this.checks.run(async () => {
       await this.checkInstance(instance, this.accepted.isInconclusive);
       if (this.accepted.isInconclusive)
-        throw new Error("could not validate the PostgreSQL settings with a test start. Hint: check the sidecar log.");
+        throw new Failure("SETTINGS_MONITOR_FAILED", "could not validate the PostgreSQL settings with a test start", {
+          hint: "check the sidecar log",
+        });
     });
   }
 

@@ -1,3 +1,4 @@
+import { Failure } from "../../core/failure.js";
 import type { OpId, PrimaryRestarted, RunningPostgres } from "../../core/messages/postgres.js";
 import type { SlotOwner } from "../../core/ruleset/slot_owner.js";
 import type { History } from "../../core/wal/history.js";
@@ -245,7 +246,7 @@ export class Leading {
   async writeRecord(action: ActionOf<"write_record">): Promise<Lsn> {
     const { start, credentials } = this.options;
     const [padded] = action.bootstrapping && !action.adopted ? credentials.padded().map(describePadded) : [];
-    if (padded !== undefined) throw new Error(`${padded.text}. Hint: ${padded.next}`);
+    if (padded !== undefined) throw new Failure("PROMOTION_FAILED", padded.text, { hint: padded.next, layout: "open" });
     const credentialsToCreate = action.bootstrapping ? await credentials.ensure(action.adopted) : null;
     const { session } = this.lifecycle.requireInstance();
     this.isBootstrapping = credentialsToCreate !== null;
@@ -253,7 +254,7 @@ export class Leading {
     const lsn = await written.catch(async (cause: unknown) => {
       if (credentialsToCreate === null) throw await asReplicatedFault(session, cause, this.options.self);
       const { reason, nextStep } = await diagnoseRefusal(session, cause, this.options.self);
-      throw new Error(`${reason}. Hint: ${nextStep}`, { cause });
+      throw new Failure("PROMOTION_FAILED", reason, { hint: nextStep, layout: "open", cause });
     });
     this.isBootstrapping = false;
     this.recordsWritten++;

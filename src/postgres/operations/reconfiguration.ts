@@ -2,6 +2,7 @@
  * Validates and applies parameters and authentication rules while the sidecar runs:
  * design/server.md#cluster-wide-settings-on-a-node
  */
+import { Failure } from "../../core/failure.js";
 import type { LockedOutClients } from "../../core/messages/cluster_settings.js";
 import { sameItems } from "../../core/shallow_equal.js";
 import { deadlineAfter, pollUntil } from "../../platform/polling.js";
@@ -116,9 +117,10 @@ export class Reconfiguration {
     if (
       !(await pollUntil(deadlineAfter(RELOAD_DEADLINE_MS), RELOAD_POLL_MS, async () => (await loadedAt()) !== before))
     )
-      throw new Error(
-        `PostgreSQL did not reload its configuration within ${RELOAD_DEADLINE_MS / 1000} s. Hint: check ` +
-          `${instance.running.logFile}.`,
+      throw new Failure(
+        "RECONFIGURATION_FAILED",
+        `PostgreSQL did not reload its configuration within ${RELOAD_DEADLINE_MS / 1000} s`,
+        { hint: `check ${instance.running.logFile}` },
       );
   }
 

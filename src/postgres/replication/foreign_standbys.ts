@@ -2,6 +2,7 @@
  * Terminates the replication connections that use a member's application name without being that member. PostgreSQL
  * counts them toward the quorum, and an election does not: design/postgres.md#trap-17
  */
+import { withHint } from "../../core/failure.js";
 import type { ReportProblems } from "../../core/messages/postgres_facts.js";
 import { findSelfAckName } from "../../core/quorum/enforcement.js";
 import type { NodeIdentity } from "../../core/ruleset/members.js";
@@ -101,7 +102,7 @@ export class ForeignStandbys {
     const next =
       "stop that standby, or give it its own application_name and slot. The problem is cleared " +
       `${REPORT_FOR_MS / 1000} s after its last connection`;
-    if (this.lastSeenMs === null) warn(`${text}. Hint: ${next}`, null);
+    if (this.lastSeenMs === null) warn(withHint(text, next, "open"), null);
     this.lastSeenMs = nowMs();
     reportProblems("foreign_standby", [{ code: "foreign_standby", text, next }]);
   }

@@ -6,6 +6,7 @@
 
 import { readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { Failure } from "../../core/failure.js";
 import { followerName } from "../../core/quorum/sync_standby_names.js";
 import { nameInPostgres } from "../../core/ruleset/node_names.js";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
@@ -57,10 +58,9 @@ export async function restrictRelaySlots(session: SqlRunner, expected: readonly 
     return true;
   };
   if ((await poll(deadlineAfter(DEADLINE_MS), POLL_MS, () => retryOnRecoveryConflict(round))) === undefined)
-    throw new Error(
-      `could not disconnect a relayed standby within ${DEADLINE_MS} ms. Hint: find its walsender in ` +
-        "pg_stat_replication and kill that process.",
-    );
+    throw new Failure("DISCONNECT_FAILED", `could not disconnect a relayed standby within ${DEADLINE_MS} ms`, {
+      hint: "find its walsender in pg_stat_replication and kill that process",
+    });
 }
 
 const REDO_LSN = "select redo_lsn::text from pg_control_checkpoint()";

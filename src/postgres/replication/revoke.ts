@@ -228,8 +228,8 @@ export async function replayUntil(
   const lsnText = last?.replayLsn === undefined || last.replayLsn === null ? "unknown" : formatLsn(last.replayLsn);
   throw new Failure(
     "REVOKE_FAILED",
-    `WAL replay has stopped advancing (replay LSN: ${lsnText}, wait event: ${last?.startupWait ?? "none"}). Hint: ` +
-      "cancel the queries that conflict with recovery, or retry.",
+    `WAL replay has stopped advancing (replay LSN: ${lsnText}, wait event: ${last?.startupWait ?? "none"})`,
+    { hint: "cancel the queries that conflict with recovery, or retry" },
   );
 }
 
@@ -288,7 +288,8 @@ export async function timelineOfRecord(dataDir: string, replayed: Term, lsn: Lsn
       throw new Failure(
         "REVOKE_FAILED",
         `could not determine this standby's WAL position: the history file of replayed timeline ${replayed} is a ` +
-          `placeholder that lists no parent timeline. Hint: ${RECLONE_HINT}.`,
+          "placeholder that lists no parent timeline",
+        { hint: RECLONE_HINT },
       );
     case "refused":
       throw new Failure("REVOKE_FAILED", file.reason);

@@ -4,6 +4,7 @@
  */
 
 import { createHash } from "node:crypto";
+import { Failure } from "../../core/failure.js";
 import { followerOf } from "../../core/quorum/sync_standby_names.js";
 import { nameInPostgres } from "../../core/ruleset/node_names.js";
 import type { Incarnation, NodeId } from "../../core/ruleset/ruleset.js";
@@ -181,10 +182,9 @@ async function dropOtherSlots(session: SqlRunner, followers: readonly SlotOwner[
     return clients.length === 0 && activeCount === 0 ? true : undefined;
   });
   if (ended === undefined)
-    throw new Error(
-      `could not disconnect a former follower within ${deadlineMs} ms. Hint: find its walsender in ` +
-        "pg_stat_replication and kill that process.",
-    );
+    throw new Failure("DISCONNECT_FAILED", `could not disconnect a former follower within ${deadlineMs} ms`, {
+      hint: "find its walsender in pg_stat_replication and kill that process",
+    });
 }
 
 /** @returns false if no slot is free, or the source retains no WAL. The follower may then need the archive or a clone. */

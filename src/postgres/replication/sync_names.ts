@@ -2,7 +2,9 @@
  * Changes `synchronous_standby_names` and confirms that the new value is in effect:
  * design/promotion.md#changing-synchronous_standby_names
  */
+
 import { randomBytes } from "node:crypto";
+import { withHint } from "../../core/failure.js";
 import { type Deadline, deadlineAfter, poll } from "../../platform/polling.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";
 import { writeWalRecord } from "../session/wal_record.js";
@@ -72,8 +74,10 @@ export async function applySyncStandbyNames(
   if (holdouts.length > 0) {
     if (before === confirmed || before === names) await liftBarrier(options, before, deadline);
     return failed(
-      "could not change synchronous_standby_names: these walsenders did not reload in time: " +
-        `${holdouts.join(", ")}. Hint: check why their standbys are unresponsive.`,
+      withHint(
+        `could not change synchronous_standby_names: these walsenders did not reload in time: ${holdouts.join(", ")}`,
+        "check why their standbys are unresponsive",
+      ),
       holdouts,
     );
   }
@@ -118,7 +122,7 @@ export async function applySyncStandbyNamesBeforePromotion(
   if (terminated === true) return { kind: "applied" };
   const holdouts = older.map((row) => row.application_name);
   return failed(
-    `could not terminate the replication connections of ${holdouts.join(", ")}. Hint: kill their walsenders.`,
+    withHint(`could not terminate the replication connections of ${holdouts.join(", ")}`, "kill their walsenders"),
     holdouts,
   );
 }
@@ -195,8 +199,10 @@ type Failed = Extract<NamesOutcome, { kind: "failed" }>;
 
 function notLoaded({ deadlineMs }: SyncNamesOptions): Failed {
   return failed(
-    `new value of synchronous_standby_names did not take effect within ${deadlineMs} ms. Hint: check whether ` +
-      "another configuration file or ALTER SYSTEM overrides it.",
+    withHint(
+      `new value of synchronous_standby_names did not take effect within ${deadlineMs} ms`,
+      "check whether another configuration file or ALTER SYSTEM overrides it",
+    ),
   );
 }
 

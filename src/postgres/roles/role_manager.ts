@@ -4,6 +4,7 @@
  * them: docs/security/roles.md#automatic-repair
  */
 
+import { withHint } from "../../core/failure.js";
 import type { Problem, ReportProblems } from "../../core/messages/postgres_facts.js";
 import type { ProblemSource } from "../../core/messages/problem_sources.js";
 import type { Credentials } from "../../core/ports.js";
@@ -160,7 +161,7 @@ export class RoleManager {
   private warnAboutOutdatedPasswords(): void {
     const { passwords, leading, warn, reportProblems } = this.options;
     const problems = configuredPasswordProblems(passwords, leading() !== null);
-    const text = problems.map((problem) => `${problem.text}. Hint: ${problem.next}.`).join(" ");
+    const text = problems.map((problem) => withHint(problem.text, problem.next)).join(" ");
     if (text === this.outdated) return;
     if (text !== "") warn(text, text);
     reportProblems("passwords", problems);
@@ -168,7 +169,7 @@ export class RoleManager {
   }
 
   private report(source: ProblemSource, problems: readonly Problem[]): void {
-    const text = problems.map((problem) => `${problem.text}. Hint: ${problem.next}`).join(" ");
+    const text = problems.map((problem) => withHint(problem.text, problem.next, "open")).join(" ");
     if (text === this.reported.get(source)) return;
     this.reported.set(source, text);
     this.options.reportProblems(source, problems);

@@ -3,6 +3,7 @@
  * modifying it: design/replication.md#rulesets-in-the-wal
  */
 
+import { Failure } from "../../core/failure.js";
 import { compareNumbers, type NodeId, type Ruleset, type RulesetRecord } from "../../core/ruleset/ruleset.js";
 import type { Lsn } from "../../core/wal/lsn.js";
 import { parseLsn } from "../../core/wal/lsn.js";
@@ -397,9 +398,10 @@ const MAIN_DATABASE_UNREACHABLE =
  */
 async function assertMainDatabase(session: SqlRunner): Promise<void> {
   if (!(await oneRow<{ unreachable: boolean }>(session, MAIN_DATABASE_UNREACHABLE)).unreachable) return;
-  throw new Error(
-    "could not read the rulesets: database postgres does not allow connections on this node. Hint: a leader allows " +
-      "them again by itself; once it has, run quorate reinit for this node.",
+  throw new Failure(
+    "RULESET_TABLE_FAILED",
+    "could not read the rulesets: database postgres does not allow connections on this node",
+    { hint: "a leader allows them again by itself; once it has, run quorate reinit for this node" },
   );
 }
 

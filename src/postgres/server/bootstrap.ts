@@ -1,5 +1,6 @@
 import { mkdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
+import { Failure } from "../../core/failure.js";
 import { writeFileDurably } from "../../platform/durable_files.js";
 import { readIfExists } from "../../platform/exists.js";
 import { readControlData } from "../data_directory/control_data.js";
@@ -25,9 +26,10 @@ export async function bootstrapDataDir(
   const { binaries, user, hba } = start;
   const dataDir = resolve(start.dataDir);
   if (!(await hasData(dataDir)) && (await listExternalDirs(dataDir)).length > 0)
-    throw new Error(
-      `could not bootstrap the cluster: ${dataDir} contains a symbolic link for the WAL, which only a clone can ` +
-        "use. Hint: remove the link, and move pg_wal after the bootstrap.",
+    throw new Failure(
+      "BOOTSTRAP_FAILED",
+      `could not bootstrap the cluster: ${dataDir} contains a symbolic link for the WAL, which only a clone can use`,
+      { hint: "remove the link, and move pg_wal after the bootstrap" },
     );
   // The shared memory of a killed postmaster is reclaimed only by a start in the same directory.
   await releaseSharedMemory(dataDir);

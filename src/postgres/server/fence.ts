@@ -130,10 +130,11 @@ async function waitForExit(known: ReadonlyMap<number, ProcessId>, deadline: numb
 
 function unkillableError(options: FenceOptions, alive: readonly ProcessId[]): Error {
   const pids = alive.map(({ pid }) => pid).join(", ");
-  return new Error(
+  return new Failure(
+    "FENCE_FAILED",
     `could not fence PostgreSQL: processes ${pids} of ${options.dataDir} survived SIGKILL for ` +
-      `${options.deadlineMs ?? DEADLINE_MS} ms and are blocked in the kernel. Hint: check dmesg for disk errors, ` +
-      "or restart the host.",
+      `${options.deadlineMs ?? DEADLINE_MS} ms and are blocked in the kernel`,
+    { hint: "check dmesg for disk errors, or restart the host" },
   );
 }
 

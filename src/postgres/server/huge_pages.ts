@@ -3,6 +3,8 @@
  * does not fall back, and the first access raises SIGBUS.
  */
 
+import { withHint } from "../../core/failure.js";
+
 /** For a helper run of `postgres`, which gains nothing from huge pages. */
 export const NO_HUGE_PAGES = ["-c", "huge_pages=off"] as const;
 
@@ -14,8 +16,9 @@ export function mentionsBusError(text: string): boolean {
 /** Appends a hint if the failure was a bus error. */
 export function withBusErrorHint(failure: string): string {
   if (!mentionsBusError(failure)) return failure;
-  return (
-    `${failure.replace(/\.$/, "")}. Hint: if PostgreSQL may not use the huge pages of its host, as in some containers, ` +
-    "set huge_pages to off in postgres.settings. Otherwise check the free space in /dev/shm and the kernel log."
+  return withHint(
+    failure.replace(/\.$/, ""),
+    "if PostgreSQL may not use the huge pages of its host, as in some containers, set huge_pages to off in " +
+      "postgres.settings. Otherwise check the free space in /dev/shm and the kernel log",
   );
 }

@@ -49,9 +49,10 @@ export async function initdb(options: InitdbOptions): Promise<void> {
   await refuseUnlessEmpty(dataDir);
   const inaccessible = await findInaccessibleDirectory(options.user, parent);
   if (inaccessible !== null)
-    throw new Error(
-      `could not run initdb: user ${options.user.name} cannot access directory ${inaccessible}. Hint: grant execute ` +
-        "permission on it, or choose another data_dir.",
+    throw new Failure(
+      "INITDB_FAILED",
+      `could not run initdb: user ${options.user.name} cannot access directory ${inaccessible}`,
+      { hint: "grant execute permission on it, or choose another data_dir" },
     );
   await removeLeftovers(options, parent, basename(dataDir));
   const tempDir = newTempDir(dataDir);

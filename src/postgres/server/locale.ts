@@ -1,5 +1,7 @@
 /** Chooses the locale and collation of a new cluster: docs/installation/configuration.md#locale-and-collation */
+
 import { join } from "node:path";
+import { Failure } from "../../core/failure.js";
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
 import { childEnvironment } from "../../platform/process/child_environment.js";
@@ -52,9 +54,10 @@ export function chooseLocale(
   if (lacking.length === 0 || locale === FALLBACK_LOCALE || isBuiltin(major, locale)) return { locale, problems: [] };
   const hosts = lacking.join(", ");
   if (configured !== null)
-    throw new Error(
-      `could not bootstrap the cluster: locale "${locale}" (postgres.locale) could not be confirmed on ${hosts}. ` +
-        "Hint: install the locale or configure another one, then restart these sidecars.",
+    throw new Failure(
+      "LOCALE_FAILED",
+      `could not bootstrap the cluster: locale "${locale}" (postgres.locale) could not be confirmed on ${hosts}`,
+      { hint: "install the locale or configure another one, then restart these sidecars" },
     );
   const text =
     `cluster initialized with locale "C" because "${locale}" could not be confirmed on ${hosts}. Case conversion ` +

@@ -1,4 +1,5 @@
 import { createServer, type ListenOptions } from "node:net";
+import { withHint } from "../../core/failure.js";
 import { inKubernetes } from "../../platform/deployment.js";
 import { hasCode } from "../../platform/errors.js";
 
@@ -20,8 +21,15 @@ export async function findPortConflict(addresses: readonly string[], port: numbe
 
 function portInUseMessage(port: number, host: string): string {
   if (inKubernetes())
-    return `port ${port} is already in use on ${host}. Hint: check the pod's other containers, or change postgres.port.`;
-  return `port ${port} is already in use on ${host}. Hint: find the process with ss -ltnp 'sport = :${port}'. If it is the distribution's PostgreSQL, run systemctl disable --now postgresql; otherwise change postgres.port.`;
+    return withHint(
+      `port ${port} is already in use on ${host}`,
+      "check the pod's other containers, or change postgres.port",
+    );
+  return withHint(
+    `port ${port} is already in use on ${host}`,
+    `find the process with ss -ltnp 'sport = :${port}'. If it is the distribution's PostgreSQL, run systemctl ` +
+      "disable --now postgresql; otherwise change postgres.port",
+  );
 }
 
 /** Binds the port briefly, which is the only reliable test. PostgreSQL itself reports other address errors. */

@@ -3,6 +3,7 @@
 import type { SpawnOptions } from "node:child_process";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
+import { Failure } from "../../core/failure.js";
 import { postgresEnvironment } from "../../platform/process/child_environment.js";
 import type { OsUser } from "../../platform/process/os_user.js";
 import { chownToUser, spawnIdentity } from "../../platform/process/os_user.js";
@@ -46,7 +47,8 @@ export async function spawnPostgres(options: SpawnPostgresOptions): Promise<Post
     const failure = Promise.withResolvers<Error>();
     const child = spawnPrivately(binary, options, log.fd, failure.resolve);
     if (child !== null) return watch(child);
-    throw new Error(`could not run ${binary}. Hint: check that PostgreSQL's OS user has permission to execute it.`, {
+    throw new Failure("START_FAILED", `could not run ${binary}`, {
+      hint: "check that PostgreSQL's OS user has permission to execute it",
       cause: await failure.promise,
     });
   } finally {

@@ -95,10 +95,9 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
     });
   const inaccessible = await findInaccessibleDirectory(options.user, dataDir);
   if (inaccessible !== null)
-    throw new Error(
-      `user ${options.user.name} cannot access directory ${inaccessible}. Hint: grant execute permission on it, or ` +
-        "choose another data_dir.",
-    );
+    throw new Failure("SAFE_START_FAILED", `user ${options.user.name} cannot access directory ${inaccessible}`, {
+      hint: "grant execute permission on it, or choose another data_dir",
+    });
   await checkDisksMounted(dataDir);
   await repairDataDirMode(dataDir, options.warn);
   await sweepOrphans({ dataDir });
@@ -306,9 +305,11 @@ async function waitUntilReady(options: WaitOptions): Promise<string> {
       const probeResult = await probe({ host, port: options.port }, PROBE_TIMEOUT_MS);
       if (probeResult.kind === "closed") return host;
       if (probeResult.kind === "open")
-        throw new Error(
+        throw new Failure(
+          "SAFE_START_FAILED",
           "PostgreSQL was stopped because it accepted clients at startup, before the sidecar allowed client " +
-            `connections. Hint: check ${paths.hbaFile}.`,
+            "connections",
+          { hint: `check ${paths.hbaFile}` },
         );
       lastState = probeResult.reason;
     }

@@ -1,5 +1,6 @@
 import { chmod, mkdir, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
+import { Failure } from "../../core/failure.js";
 import { chownToUser, findInaccessibleDirectory, type OsUser } from "../../platform/process/os_user.js";
 import type { Archiver, ReadOnlyRepository, Repository } from "../backup_repository/repository.js";
 import type { Binaries } from "../binaries/binaries.js";
@@ -110,10 +111,9 @@ export async function makeServerDir(directory: string, user: OsUser): Promise<st
     await chmod(stateDir, ((await stat(stateDir)).mode & 0o777) | 0o111);
   const inaccessible = await findInaccessibleDirectory(user, stateDir);
   if (inaccessible !== null)
-    throw new Error(
-      `user ${user.name} cannot access directory ${inaccessible}. Hint: grant execute permission on it, or choose ` +
-        "another data_dir.",
-    );
+    throw new Failure("START_OPTIONS_FAILED", `user ${user.name} cannot access directory ${inaccessible}`, {
+      hint: "grant execute permission on it, or choose another data_dir",
+    });
   const serverDir = join(stateDir, "postgres");
   await mkdir(serverDir, { recursive: true, mode: 0o700 });
   await chownToUser(user, serverDir);

@@ -42,9 +42,11 @@ export class BackendBudget {
   async withinLimit<T>(priority: Priority, work: () => Promise<T>): Promise<T> {
     const reserve = () => this.sessions[priority] < SESSIONS_MAX[priority] && ++this.sessions[priority] > 0;
     if (!(await pollUntil(deadlineAfter(LOGIN_TIMEOUT_MS), POLL_MS, reserve)))
-      throw new Error(
-        `could not open a PostgreSQL session: all ${SESSIONS_MAX[priority]} of the sidecar's sessions for ${priority} ` +
-          "work are in use. Hint: try again later.",
+      throw new Failure(
+        "BACKEND_BUDGET_FAILED",
+        `could not open a PostgreSQL session: all ${SESSIONS_MAX[priority]} of the sidecar's sessions for ` +
+          `${priority} work are in use`,
+        { hint: "try again later" },
       );
     try {
       return await work();

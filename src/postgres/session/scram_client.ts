@@ -1,5 +1,5 @@
 import { Client, type ClientConfig } from "pg";
-import { Failure } from "../../core/failure.js";
+import { Failure, withHint } from "../../core/failure.js";
 import { traitsOf } from "../versions.js";
 import { SaslPrepClient } from "./saslprep_client.js";
 
@@ -71,10 +71,12 @@ export class ScramClient extends SaslPrepClient {
   }
 
   #refuseUnbound(): void {
-    const reason =
-      "the server did not authenticate with SCRAM channel binding. Hint: check the address, and that no proxy " +
-      "terminates TLS on the way to it.";
-    (this as unknown as ClientInternals).connection.emit("error", new Failure("SCRAM_REQUIRED", reason));
+    (this as unknown as ClientInternals).connection.emit(
+      "error",
+      new Failure("SCRAM_REQUIRED", "the server did not authenticate with SCRAM channel binding", {
+        hint: "check the address, and that no proxy terminates TLS on the way to it",
+      }),
+    );
   }
 
   protected _handleAuthCleartextPassword(message: unknown): void {
@@ -98,8 +100,11 @@ export class ScramClient extends SaslPrepClient {
     const reason =
       `the server requested ${method} authentication, but ` +
       (isScram
-        ? "only SCRAM is allowed. Hint: check the address, or use scram-sha-256 in the server's pg_hba.conf."
-        : "require_auth does not allow that. Hint: check the address, and the method in the server's pg_hba.conf.");
+        ? withHint("only SCRAM is allowed", "check the address, or use scram-sha-256 in the server's pg_hba.conf")
+        : withHint(
+            "require_auth does not allow that",
+            "check the address, and the method in the server's pg_hba.conf",
+          ));
     (this as unknown as ClientInternals).connection.emit("error", new Failure("SCRAM_REQUIRED", reason));
   }
 }

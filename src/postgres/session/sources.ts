@@ -1,3 +1,4 @@
+import { Failure } from "../../core/failure.js";
 import type { Credentials } from "../../core/ports.js";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
 import type { Term } from "../../core/wal/position.js";
@@ -43,7 +44,9 @@ export class Sources {
   address(node: NodeId): ServerAddress {
     const address = this.options.addressOf(node);
     if (address === null)
-      throw new Error(`no address is known for node ${node}. Hint: add the node to the configuration.`);
+      throw new Failure("UNKNOWN_ADDRESS", `no address is known for node ${node}`, {
+        hint: "add the node to the configuration",
+      });
     return address;
   }
 

@@ -1,6 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { basename } from "node:path";
 import * as z from "zod";
+import { withHint } from "../../core/failure.js";
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import { writeFileDurably } from "../../platform/durable_files.js";
 import { readJsonFile, writeJsonFile } from "../../platform/json_file.js";
@@ -77,7 +78,7 @@ export class AcceptedHba {
     const text = JSON.stringify(problems);
     if (text === this.lastReported) return;
     this.lastReported = text;
-    for (const problem of problems) this.options.warn(`${problem.text}. Hint: ${problem.next}`, problem.code);
+    for (const problem of problems) this.options.warn(withHint(problem.text, problem.next, "open"), problem.code);
     this.options.reportProblems(problems);
   }
 

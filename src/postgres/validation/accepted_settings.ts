@@ -1,5 +1,5 @@
 import { join, resolve } from "node:path";
-import { isFailure } from "../../core/failure.js";
+import { isFailure, withHint } from "../../core/failure.js";
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import { sameItems } from "../../core/shallow_equal.js";
 import { errorMessage } from "../../platform/errors.js";
@@ -286,7 +286,7 @@ export class AcceptedSettings {
     const text = JSON.stringify(problems);
     if (text === this.lastReported) return;
     this.lastReported = text;
-    for (const problem of problems) this.options.warn(`${problem.text}. Hint: ${problem.next}`, problem.code);
+    for (const problem of problems) this.options.warn(withHint(problem.text, problem.next, "open"), problem.code);
     this.options.reportProblems(problems);
   }
 }

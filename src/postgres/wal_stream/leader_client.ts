@@ -1,6 +1,8 @@
 /** Opens a replication connection from the sidecar to the leader's server, as a follower would. */
+
 import type { Duplex } from "node:stream";
 import type { Client } from "pg";
+import { Failure } from "../../core/failure.js";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
 import { replicationClient } from "../replication/connection.js";
 import { walsenderOptions } from "../server/timeouts.js";
@@ -34,7 +36,9 @@ export async function connectToLeader(
 ): Promise<Client> {
   const address = options.addressOf(leader);
   if (address === null)
-    throw new Error(`no address is known for node ${leader}. Hint: add the node to the configuration.`);
+    throw new Failure("UNKNOWN_ADDRESS", `no address is known for node ${leader}`, {
+      hint: "add the node to the configuration",
+    });
   const password = options.password();
   if (password === null)
     throw new Error("the replication password is not known yet; the leader's sidecar sends it automatically");

@@ -3,6 +3,7 @@
  * configurations work. https://patroni.readthedocs.io/en/latest/rest_api.html
  */
 
+import { withHint } from "../../core/failure.js";
 import { lookUp } from "../../core/lookup.js";
 import { isHarmful, isUnfitForReads, ownRisks } from "../../core/messages/takeover.js";
 import { hasNoLoadBalanceLabel } from "../../core/ruleset/ruleset.js";
@@ -207,9 +208,9 @@ function matchesReplicaFilters(query: URLSearchParams, replication: Replication)
 export function invalidLagWarning(url: string): string | undefined {
   const lag = splitUrl(url)[1].get("lag");
   if (lag === null || parseByteSize(lag) !== null) return undefined;
-  return (
-    `ignoring invalid health check parameter lag=${encodeURIComponent(lag).slice(0, 32)}. ` +
-    "Hint: the limit is an amount of WAL, not a time; use bytes, kB, MB, GB or TB, as in lag=16MB."
+  return withHint(
+    `ignoring invalid health check parameter lag=${encodeURIComponent(lag).slice(0, 32)}`,
+    "the limit is an amount of WAL, not a time; use bytes, kB, MB, GB or TB, as in lag=16MB",
   );
 }
 

@@ -1,5 +1,6 @@
 /** The dynamic sections of `/ui`. Each has an id, so that the page's script can replace it separately. */
 
+import { withHint } from "../../core/failure.js";
 import { clusterState, headline, isNodeHealthy } from "../../core/status/cluster_state.js";
 import { SAMPLE_RETENTION_MS, type StatusSample } from "../../core/status/recent_samples.js";
 import type { StatusJson } from "../../json_output/schemas.js";
@@ -37,9 +38,11 @@ const AXIS_STEP_MS = 10_000;
 export const UNRESPONSIVE = "sidecar unresponsive";
 
 export function renderUnresponsive(reason: string): string {
-  return (
+  return withHint(
     `<section id="now"><p><span class="state stuck">${UNRESPONSIVE}</span></p><p>${escapeHtml(reason)}; this node ` +
-    "cannot report the cluster state. Hint: open this page on another node.</p></section>"
+      "cannot report the cluster state",
+    "open this page on another node.</p></section>",
+    "open",
   );
 }
 

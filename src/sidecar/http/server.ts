@@ -2,7 +2,9 @@
  * The HTTP server, which limits the resources that clients can use. Responses come from routes.ts. Slow and idle
  * clients are disconnected. At the connection limit, a new client replaces the least recently served one.
  */
+
 import { createServer, type Server, type Socket } from "node:net";
+import { withHint } from "../../core/failure.js";
 import type { HttpResponse, Request } from "./connection.js";
 import { Connection, type ConnectionLimits, createProtocolServer } from "./connection.js";
 import { invalidLagWarning } from "./health.js";
@@ -90,9 +92,11 @@ export class HttpServer {
     }
     if (this.retryTimer === null)
       log.warn(
-        `could not listen for HTTP on ${host} port ${port}: ${listenError}; retrying every ` +
-          `${this.limits.listenRetryMs / 1000} s. Health checks and metrics are unavailable until then. Hint: free ` +
-          "the port or set http.port.",
+        withHint(
+          `could not listen for HTTP on ${host} port ${port}: ${listenError}; retrying every ` +
+            `${this.limits.listenRetryMs / 1000} s. Health checks and metrics are unavailable until then`,
+          "free the port or set http.port",
+        ),
       );
     this.retryTimer = setTimeout(() => void this.start(), this.limits.listenRetryMs).unref();
   }

@@ -33,9 +33,13 @@ export async function checkDataDirLocation(node: NodeDirectories & Pick<NodeConf
     throw new Failure(
       "data_dir_in_pgdata",
       `data_dir: ${data_dir} of ${id} ${postgres === data_dir ? "is" : `is inside ${postgres}, which is`} a ` +
-        `PostgreSQL data directory. ${NOTHING_CHANGED}. Hint: Quorate creates its own subdirectories in data_dir, so set ` +
-        `it to ${owningNodeDir(postgres) ?? "an empty directory, such as /var/lib/quorate/CLUSTER/NODE"}. To adopt the ` +
-        "existing server, specify its directory in postgres.data_dir instead.",
+        `PostgreSQL data directory. ${NOTHING_CHANGED}`,
+      {
+        hint:
+          "Quorate creates its own subdirectories in data_dir, so set it to " +
+          `${owningNodeDir(postgres) ?? "an empty directory, such as /var/lib/quorate/CLUSTER/NODE"}. To adopt ` +
+          "the existing server, specify its directory in postgres.data_dir instead",
+      },
     );
   const fstab = await readFile("/etc/fstab", "utf8").catch(() => "");
   const mountinfo = await readFile("/proc/self/mountinfo", "utf8").catch(() => null);
@@ -45,8 +49,8 @@ export async function checkDataDirLocation(node: NodeDirectories & Pick<NodeConf
     throw new Failure(
       "start_refused",
       `data_dir: ${directory} of ${id} is on ${unmounted}, which is listed in /etc/fstab but not mounted and may ` +
-        `contain the data of ${id}. ${NOTHING_CHANGED}. Hint: run "mount ${unmounted}", and find out why it was not ` +
-        "mounted.",
+        `contain the data of ${id}. ${NOTHING_CHANGED}`,
+      { hint: `run "mount ${unmounted}", and find out why it was not mounted` },
     );
   }
 }
@@ -61,7 +65,8 @@ export async function checkArchiveOfCopy({ id, postgres }: NodeConfig, dataDir: 
   throw new Failure(
     "archive_of_original",
     `archive_command of ${id} would write to the archive of the cluster that this one is a copy of. ` +
-      `${NOTHING_CHANGED}. Hint: remove archive_command, or name another archive in it.`,
+      `${NOTHING_CHANGED}`,
+    { hint: "remove archive_command, or name another archive in it" },
   );
 }
 
@@ -126,8 +131,12 @@ export async function containsUnknownData({ durable, dataDir, user }: DataDirCon
     throw new Failure(
       "wrong_data_owner",
       `data directory ${dataDir} is owned by user ID ${owner}, but the sidecar runs as ${user.name}, and ` +
-        `PostgreSQL must run as the owner. ${NOTHING_CHANGED}. Hint: start the sidecar as the owner (User= in the unit, ` +
-        "or QUORATE_OS_USER), or change the owner with chown -R.",
+        `PostgreSQL must run as the owner. ${NOTHING_CHANGED}`,
+      {
+        hint:
+          "start the sidecar as the owner (User= in the unit, or QUORATE_OS_USER), or change the owner with " +
+          "chown -R",
+      },
     );
   const present = (await hasDataOrIsEmpty(dataDir)) || existsSync(swapMarkerPath(dataDir));
   if (!present) return false;
@@ -141,8 +150,12 @@ export async function containsUnknownData({ durable, dataDir, user }: DataDirCon
     throw new Failure(
       "unknown_data",
       `${dataDir} contains a PostgreSQL instance that is unknown to this node (its state file is new) and cannot ` +
-        `be adopted: ${problem}. ${NOTHING_CHANGED}. Hint: restore the matching state directory, or move the data ` +
-        "directory aside and keep it: it may be the only copy.",
+        `be adopted: ${problem}. ${NOTHING_CHANGED}`,
+      {
+        hint:
+          "restore the matching state directory, or move the data directory aside and keep it: it may be the " +
+          "only copy",
+      },
     );
   }
   if (!hadData || systemIdentifier === null) return false;
@@ -151,9 +164,13 @@ export async function containsUnknownData({ durable, dataDir, user }: DataDirCon
   if (controlData !== null && String(controlData.systemIdentifier) !== systemIdentifier)
     throw new Failure(
       "start_refused",
-      `system identifier mismatch: ${dataDir} has ${controlData.systemIdentifier}, but the state file of this node has ` +
-        `${systemIdentifier}. ${NOTHING_CHANGED}. Hint: restore the correct data directory, or move this one aside and keep it. ` +
-        "After pg_upgrade, see docs/operations/major-upgrade.md#after-a-manual-pg_upgrade.",
+      `system identifier mismatch: ${dataDir} has ${controlData.systemIdentifier}, but the state file of this ` +
+        `node has ${systemIdentifier}. ${NOTHING_CHANGED}`,
+      {
+        hint:
+          "restore the correct data directory, or move this one aside and keep it. After pg_upgrade, see " +
+          "docs/operations/major-upgrade.md#after-a-manual-pg_upgrade",
+      },
     );
   return false;
 }

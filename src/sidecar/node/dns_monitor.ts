@@ -1,4 +1,5 @@
 /** Reports slow DNS lookups, which delay every start of a sidecar and every command. */
+import { withHint } from "../../core/failure.js";
 import { describeSlowLookups, hostResolver, SLOW_DNS_HINT } from "../../platform/host_resolver.js";
 import { Periodic } from "../../platform/periodic.js";
 import type { NodeContext } from "./service.js";
@@ -13,7 +14,7 @@ export function startDnsMonitor({ problems, log }: Pick<NodeContext, "problems" 
     const slow = hostResolver.slowLookups();
     if (slow.length > 0) {
       const text = describeSlowLookups(slow);
-      if (!wasSlow) log.logger.warn(`${text}. Hint: ${SLOW_DNS_HINT}.`);
+      if (!wasSlow) log.logger.warn(withHint(text, SLOW_DNS_HINT));
       problems.report("dns", [{ code: "dns_slow", text, next: SLOW_DNS_HINT }]);
     } else if (wasSlow) problems.report("dns", []);
     wasSlow = slow.length > 0;

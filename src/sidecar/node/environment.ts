@@ -2,7 +2,7 @@ import { mkdir, readdir, readFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { checkLabelsOfNewNode } from "../../config/label_checks.js";
-import { Failure } from "../../core/failure.js";
+import { Failure, withHint } from "../../core/failure.js";
 import type { Credentials } from "../../core/ports.js";
 import type { Durable } from "../../core/state/durable.js";
 import type { OtherName } from "../../core/state/state.js";
@@ -125,8 +125,10 @@ export function logStart(node: NodeConfig, { programs, user }: NodeEnvironment, 
   if (binaries.source === "npm" && process.env.QUORATE_DEMO_HOME === undefined)
     log.logger.warn(
       { mark: "postgres_from_npm" },
-      "using PostgreSQL binaries from npm, which are meant for evaluation and receive no security updates. Hint: " +
-        "for production, install your distribution's PostgreSQL packages or set postgres.bin_dir.",
+      withHint(
+        "using PostgreSQL binaries from npm, which are meant for evaluation and receive no security updates",
+        "for production, install your distribution's PostgreSQL packages or set postgres.bin_dir",
+      ),
     );
 }
 

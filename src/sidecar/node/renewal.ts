@@ -54,8 +54,8 @@ export async function completeRenewal(renewed: RenewedNode, stored: Durable): Pr
   } catch (error) {
     throw new Failure(
       "rejoin_failed",
-      `could not set the old data aside for quorate readmit: ${errorMessage(error)}. The data was not deleted. Hint: ` +
-        "fix the error and start the sidecar again.",
+      `could not set the old data aside for quorate readmit: ${errorMessage(error)}. The data was not deleted`,
+      { hint: "fix the error and start the sidecar again" },
     );
   }
 }

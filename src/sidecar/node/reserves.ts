@@ -2,6 +2,7 @@
 
 import { rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { withHint } from "../../core/failure.js";
 import { MB } from "../../platform/format.js";
 import type { LocalPostgresOptions } from "../../postgres/local_options.js";
 import { inodeReservePath, Reserve, SLICE_BYTES } from "../state_files/reserve.js";
@@ -47,8 +48,11 @@ export function postgresReserve(options: ReserveOptions): NonNullable<LocalPostg
       void hold().catch((error: unknown) => {
         if (!warned)
           options.warn(
-            "could not reserve emergency disk space; if the disk fills up, this node may be unable to vote in a " +
-              "leader election or to start PostgreSQL. Hint: check the free space and permissions of data_dir.",
+            withHint(
+              "could not reserve emergency disk space; if the disk fills up, this node may be unable to vote in a " +
+                "leader election or to start PostgreSQL",
+              "check the free space and permissions of data_dir",
+            ),
             error,
           );
         warned = true;

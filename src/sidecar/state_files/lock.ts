@@ -1,6 +1,7 @@
 import { createHash, randomBytes } from "node:crypto";
 import { access, constants, link, mkdir, readFile, rename, rm, stat, unlink, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { withHint } from "../../core/failure.js";
 import { readIfExists } from "../../platform/exists.js";
 
 const LOCK_FILE_NAME = "quorate.lock";
@@ -71,10 +72,11 @@ export async function lockData(dataDir: string): Promise<LockResult> {
     () => false,
   );
   if (holdsData) return lockAt(dataDir, join(dataDir, LOCK_FILE_NAME));
-  const message =
-    `could not create data directory ${dataDir}: its parent ${dirname(dataDir)} is missing or not writable. Hint: ` +
+  const message = withHint(
+    `could not create data directory ${dataDir}: its parent ${dirname(dataDir)} is missing or not writable`,
     "create that directory and make the sidecar's user its owner; new data is first written next to the data " +
-    "directory.";
+      "directory",
+  );
   return { kind: "refused", ownerPid: null, message };
 }
 
@@ -90,9 +92,10 @@ async function lockAt(directory: string, path: string): Promise<LockResult> {
       if (outcome === "taken") return { kind: "locked", lock: { path, release: () => release(path, token) } };
       return refusedBy(directory, path, outcome);
     }
-    const message =
-      `could not acquire lock file ${path}: other sidecars keep acquiring and releasing it. Hint: stop them and ` +
-      "try again.";
+    const message = withHint(
+      `could not acquire lock file ${path}: other sidecars keep acquiring and releasing it`,
+      "stop them and try again",
+    );
     return { kind: "refused", ownerPid: null, message };
   } finally {
     await rm(draft, { force: true });
@@ -101,14 +104,16 @@ async function lockAt(directory: string, path: string): Promise<LockResult> {
 
 function refusedBy(directory: string, path: string, owner: Owner | "unreadable"): LockResult {
   if (owner === "unreadable") {
-    const message =
-      `lock file ${path} is not a valid Quorate lock file. Hint: make sure that no sidecar is running on ` +
-      `${directory}, then remove the file.`;
+    const message = withHint(
+      `lock file ${path} is not a valid Quorate lock file`,
+      `make sure that no sidecar is running on ${directory}, then remove the file`,
+    );
     return { kind: "refused", ownerPid: null, message };
   }
-  const message =
-    `directory ${directory} is in use by another sidecar (PID ${owner.pid}). Hint: stop that sidecar, or correct ` +
-    "data_dir or --node.";
+  const message = withHint(
+    `directory ${directory} is in use by another sidecar (PID ${owner.pid})`,
+    "stop that sidecar, or correct data_dir or --node",
+  );
   return { kind: "refused", ownerPid: owner.pid, message };
 }
 

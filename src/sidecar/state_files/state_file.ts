@@ -2,7 +2,7 @@ import { closeSync, constants, existsSync, fsync, open as openFile } from "node:
 import { type FileHandle, mkdir, open, readFile, realpath, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { Failure } from "../../core/failure.js";
+import { Failure, withHint } from "../../core/failure.js";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { errorMessage } from "../../platform/errors.js";
 import type { StateIdentity } from "./state_format.js";
@@ -65,8 +65,8 @@ export class StateFile<T> {
       bytes = await readFile(this.path);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== "ENOENT") {
-        const hint = "Hint: make it readable by the user that Quorate runs as.";
-        return refuse("unreadable", `could not read state file ${this.path}: ${errorMessage(error)}. ${hint}`);
+        const hint = "make it readable by the user that Quorate runs as";
+        return refuse("unreadable", withHint(`could not read state file ${this.path}: ${errorMessage(error)}`, hint));
       }
       await this.#prepareDirectory();
       await syncParents(this.#options.directory);
@@ -87,8 +87,12 @@ export class StateFile<T> {
           : "";
       return refuse(
         "foreign",
-        `${message}. Hint: correct data_dir, cluster or --node, or move that directory aside and keep it. To open a ` +
-          `snapshot as a copy, move only ${this.#options.directory} aside, and run quorate open-snapshot.${renameHint}`,
+        withHint(
+          message,
+          "correct data_dir, cluster or --node, or move that directory aside and keep it. To open a snapshot as a " +
+            `copy, move only ${this.#options.directory} aside, and run quorate open-snapshot.${renameHint}`,
+          "open",
+        ),
       );
     }
     await this.#prepareDirectory();

@@ -9,6 +9,7 @@
  */
 
 import { createHash } from "node:crypto";
+import { withHint } from "../../core/failure.js";
 import { RECLONE_HINT } from "../../core/hints.js";
 import { lookUp } from "../../core/lookup.js";
 import { errorMessage } from "../../platform/errors.js";
@@ -71,8 +72,11 @@ export function parseState<T>(file: string, bytes: Buffer, codec: StateCodec<T>)
   if (format > STATE_FORMAT) {
     return refuse(
       "newer_format",
-      `state file ${file} was written by a newer version of Quorate: its format is ${format}, but this version ` +
-        `supports up to ${STATE_FORMAT}. Hint: reinstall the newer version.`,
+      withHint(
+        `state file ${file} was written by a newer version of Quorate: its format is ${format}, but this version ` +
+          `supports up to ${STATE_FORMAT}`,
+        "reinstall the newer version",
+      ),
     );
   }
   const body = bytes.subarray(header[0].length);
@@ -93,14 +97,16 @@ export function parseState<T>(file: string, bytes: Buffer, codec: StateCodec<T>)
     const cause = errorMessage(error);
     return refuse(
       "unreadable",
-      `could not decode state file ${file}, although its checksum is correct: ${cause}. Hint: install the ` +
-        "version of Quorate that wrote it.",
+      withHint(
+        `could not decode state file ${file}, although its checksum is correct: ${cause}`,
+        "install the version of Quorate that wrote it",
+      ),
     );
   }
 }
 
 /** An older copy of the file may lack a promise, so the hint does not offer to restore one. */
-const CORRUPTION_HINT = `The file is corrupt. Hint: ${RECLONE_HINT}.`;
+const CORRUPTION_HINT = withHint("The file is corrupt", RECLONE_HINT);
 
 export function refuse(
   code: RefusalCode,

@@ -8,6 +8,7 @@ import type { CliContext } from "../../../cli/context.js";
 import { approvePlan } from "../../../cli/operation.js";
 import type { NodeConfig } from "../../../config/cluster_config.js";
 import { membersOf } from "../../../config/cluster_config.js";
+import { withHint } from "../../../core/failure.js";
 import { UNLOGGED } from "../../../core/messages/unmanaged.js";
 import type { Refusal } from "../../../json_output/operation_schemas.js";
 import { hasCode } from "../../../platform/errors.js";
@@ -121,7 +122,7 @@ function waitForNodes(context: CliContext, cluster: Cluster, first: CopyJson[], 
     });
     if (signal.aborted)
       stderrLines(context)(
-        "interrupted; the sidecars continue. Hint: repeat the command, or run quorate adopt --cancel.",
+        withHint("interrupted; the sidecars continue", "repeat the command, or run quorate adopt --cancel"),
       );
     return signal.aborted ? null : nodes;
   });
@@ -132,17 +133,15 @@ const isAdopted = ({ phase }: CopyJson) => phase === "adopted";
 /** Not a refusal, whose exit code means that the source may be started again. */
 const DECIDED = {
   ...EMPTY_OUTCOME,
-  reason: "the cutover has already been decided, so do not start the source. Hint: check quorate status.",
+  reason: withHint("the cutover has already been decided, so do not start the source", "check quorate status"),
 };
 
 export async function cancelSource(context: CliContext, cluster: Cluster, options: SourceOptions) {
   const before = await sendAll(cluster, { kind: "status" });
   if (before.some(isAdopted))
-    throw new CommandFailed(
-      EXIT.refused,
-      "cluster_exists",
-      "the adoption can no longer be cancelled. Hint: see docs/installation/other-hosts.md#rollback.",
-    );
+    throw new CommandFailed(EXIT.refused, "cluster_exists", "the adoption can no longer be cancelled", {
+      hint: "see docs/installation/other-hosts.md#rollback",
+    });
   const plan = "the nodes stop following the source, and move their copies aside";
   if (!(await approvePlan(context, options, plan, { question: "cancel the adoption?" })))
     return resultOf(before, options);

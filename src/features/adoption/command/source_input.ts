@@ -2,7 +2,7 @@
 
 import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
 import { invalidConninfo } from "../../../cli/arguments/client_login.js";
-import { Failure } from "../../../core/failure.js";
+import { Failure, type FailureOptions } from "../../../core/failure.js";
 import { errorMessage } from "../../../platform/errors.js";
 import { readUserText, WHOLE_LINE } from "../../../platform/user_text.js";
 import {
@@ -95,19 +95,23 @@ function readPassword(path: string, { servers, user }: Pick<Source, "servers" | 
 
 /** After a crash, the latest checkpoint can be that of an earlier shutdown, so the state is part of the evidence. */
 export async function readFinalCheckpoint(path: string): Promise<FinalCheckpoint> {
-  const invalid = (reason: string) => new CommandFailed(EXIT.usage, "invalid_argument", `invalid --cutover: ${reason}`);
+  const invalid = (reason: string, options?: FailureOptions) =>
+    new CommandFailed(EXIT.usage, "invalid_argument", `invalid --cutover: ${reason}`, options);
   const text = await readUserText(path, WHOLE_LINE).catch((error) => Promise.reject(invalid(errorMessage(error))));
   const field = ({ source: label }: RegExp, pattern: string) => {
     const [first, ...more] = text.matchAll(new RegExp(`^${label}: +(${pattern})\\s*$`, "gm"));
     if (first?.[1] !== undefined && more.length === 0) return first[1];
-    throw invalid(`${path} must have one line "${label}". Hint: save the output of LC_ALL=C pg_controldata.`);
+    throw invalid(`${path} must have one line "${label}"`, { hint: "save the output of LC_ALL=C pg_controldata" });
   };
   const state = field(/Database cluster state/, "[a-z ]*[a-z]");
   if (state !== "shut down")
     throw new CommandFailed(
       EXIT.refused,
       "source_not_stopped",
-      `the source's state is "${state}" instead of "shut down"; nothing was changed. Hint: stop the primary with pg_ctl stop -m fast, then run pg_controldata on it. After a crash, start it first.`,
+      `the source's state is "${state}" instead of "shut down"; nothing was changed`,
+      {
+        hint: "stop the primary with pg_ctl stop -m fast, then run pg_controldata on it. After a crash, start it first",
+      },
     );
   return {
     system: field(/Database system identifier/, "\\d+"),

@@ -3,6 +3,7 @@
  * reaches the adapter until the core first stops replication, because the adapter would fence that server.
  */
 
+import { Failure } from "../../../core/failure.js";
 import type { OpId, PostgresAction, PostgresReport } from "../../../core/messages/postgres.js";
 import type { UnmanagedPostgres } from "../../../core/messages/unmanaged.js";
 import type { PostgresPort } from "../../../core/ports.js";
@@ -111,10 +112,9 @@ export class AdoptedPostgres implements PostgresPort {
     const { options } = this;
     if (!this.isUnmanaged && !(await isUnmanagedServerRunning(options.start))) return;
     if (!this.isUnmanaged)
-      throw new Error(
-        "another process restarted the server after it was stopped. Hint: disable that process, then stop " +
-          "PostgreSQL.",
-      );
+      throw new Failure("ADOPTED_POSTGRES_FAILED", "another process restarted the server after it was stopped", {
+        hint: "disable that process, then stop PostgreSQL",
+      });
     await this.inspector.close();
     await takeOver({ ...options, followers: options.followers() });
     await options.onTakenOver();

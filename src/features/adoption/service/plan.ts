@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import type pg from "pg";
-import { isFailure } from "../../../core/failure.js";
+import { Failure, isFailure, withHint } from "../../../core/failure.js";
 import { commaSeparated, literal, psqlCommand, sql } from "../../../core/sql_hint.js";
 import { connectionErrorMessage, hasCode } from "../../../platform/errors.js";
 import { decodeUserText, TRAILING_COMMENT } from "../../../platform/user_text.js";
@@ -185,25 +185,28 @@ function describeFailure(cause: unknown, socket?: Conninfo): string {
   if (socket !== undefined && any(PASSWORD_MISSING, PASSWORD_REJECTED, LOGIN_REJECTED, PERMISSION_DENIED)) {
     const passfile = any(PASSWORD_MISSING, PASSWORD_REJECTED) ? { passfile: "FILE" } : {};
     const login = conninfo({ host: socket.host ?? "", port: socket.port ?? "", user: "SUPERUSER", ...passfile });
-    return (
-      `${message}. Hint: with a data directory, this command logs in as role ${socket.user}. To name the superuser ` +
-      `or its password file, run it as the PostgreSQL OS user with a connection string: "${login}"`
+    return withHint(
+      message,
+      `with a data directory, this command logs in as role ${socket.user}. To name the superuser or its password ` +
+        `file, run it as the PostgreSQL OS user with a connection string: "${login}"`,
+      "open",
     );
   }
-  if (any(PERMISSION_DENIED)) return `${message}. Hint: connect as a superuser (user=NAME).`;
-  if (any(PASSWORD_REJECTED)) return `${message}. Hint: check the user and the password.`;
+  if (any(PERMISSION_DENIED)) return withHint(message, "connect as a superuser (user=NAME)");
+  if (any(PASSWORD_REJECTED)) return withHint(message, "check the user and the password");
   if (any(PASSWORD_MISSING))
-    return (
-      `${message}. Hint: specify a password file (passfile=FILE, mode 600), or run this command as the PostgreSQL ` +
-      "OS user (sudo -u postgres) and specify the data directory."
+    return withHint(
+      message,
+      "specify a password file (passfile=FILE, mode 600), or run this command as the PostgreSQL OS user (sudo -u " +
+        "postgres) and specify the data directory",
     );
   if (causes.some((each) => isFailure(each, "SCRAM_REQUIRED") || isFailure(each, INVALID_CONNINFO))) return message;
-  if (any(TLS_FAILED, TLS_REQUIRED)) return `${message}. Hint: check the host, sslmode and sslrootcert.`;
-  if (any(WRONG_SERVER)) return `${message}. Hint: check the hosts and target_session_attrs.`;
+  if (any(TLS_FAILED, TLS_REQUIRED)) return withHint(message, "check the host, sslmode and sslrootcert");
+  if (any(WRONG_SERVER)) return withHint(message, "check the hosts and target_session_attrs");
   if (any("ECONNREFUSED", "ENOENT"))
-    return `${message}. Hint: check the host and port, and that PostgreSQL is running.`;
-  if (socket !== undefined) return `${message}. Hint: check the server's log.`;
-  return `${message}. Hint: run this command as the PostgreSQL OS user (sudo -u postgres), or connect as a superuser.`;
+    return withHint(message, "check the host and port, and that PostgreSQL is running");
+  if (socket !== undefined) return withHint(message, "check the server's log");
+  return withHint(message, "run this command as the PostgreSQL OS user (sudo -u postgres), or connect as a superuser");
 }
 
 async function serversOf(target: string, env: NodeJS.ProcessEnv): Promise<readonly Conninfo[]> {
@@ -212,6 +215,8 @@ async function serversOf(target: string, env: NodeJS.ProcessEnv): Promise<readon
   if (isConninfo(target)) return splitServers({ ...(isUri(target) ? {} : superuser), ...userParameters(target, env) });
   const running = await readPostmasterPid(target);
   if (running?.socketDir == null || running.port === null)
-    throw new Error(`the server running in ${target} has no Unix socket. Hint: specify a connection string instead.`);
+    throw new Failure("PLAN_FAILED", `the server running in ${target} has no Unix socket`, {
+      hint: "specify a connection string instead",
+    });
   return [{ host: running.socketDir, port: String(running.port), ...superuser }];
 }

@@ -1,6 +1,8 @@
 /** Reads the configuration that a stopped server would start with from its files. */
+
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { Failure } from "../../../core/failure.js";
 import { hasCode } from "../../../platform/errors.js";
 import { chooseOsUser } from "../../../platform/process/os_user.js";
 import { readUserText, TRAILING_COMMENT } from "../../../platform/user_text.js";
@@ -30,10 +32,9 @@ export const NOT_RUNNING_NOTE =
 export async function readStoppedServerConfig(target: string): Promise<StoppedServerConfig> {
   const dataDir = resolve(target);
   if (!(await hasData(dataDir)))
-    throw new Error(
-      `${dataDir} is not a PostgreSQL data directory. Hint: specify the directory that contains PG_VERSION, or a ` +
-        "connection string.",
-    );
+    throw new Failure("PLAN_STOPPED_FAILED", `${dataDir} is not a PostgreSQL data directory`, {
+      hint: "specify the directory that contains PG_VERSION, or a connection string",
+    });
   const user = await chooseOsUser({ dataDir });
   const { binaries } = await selectBinariesFor(
     { configured: null, user, dataDir },
@@ -49,7 +50,8 @@ export async function readStoppedServerConfig(target: string): Promise<StoppedSe
   const config: ConfigSource = { binaries, user, dir, file };
   const shown = (name: string) => readSetting(config, name);
   const port = await shown("port").catch((cause: Error) => {
-    throw new Error(`PostgreSQL rejects ${join(dir, file)}: ${cause.message}. Hint: fix the file, then try again.`, {
+    throw new Failure("PLAN_STOPPED_FAILED", `PostgreSQL rejects ${join(dir, file)}: ${cause.message}`, {
+      hint: "fix the file, then try again",
       cause,
     });
   });

@@ -1,3 +1,4 @@
+import { Failure } from "../../../core/failure.js";
 import type { AdoptionBlocker, WalSample } from "../../../core/messages/unmanaged.js";
 import type { NodeId, Ruleset } from "../../../core/ruleset/ruleset.js";
 import type { PostmasterPid } from "../../../postgres/data_directory/postmaster_pid.js";
@@ -37,9 +38,9 @@ export function openUnmanagedSession(
   database = "postgres",
 ): Promise<Session> {
   if (port === null || socketDir === null)
-    throw new Error(
-      "the server has no Unix socket. Hint: set unix_socket_directories so that the sidecar can connect.",
-    );
+    throw new Failure("SESSION_FAILED", "the server has no Unix socket", {
+      hint: "set unix_socket_directories so that the sidecar can connect",
+    });
   const { binaries, hba } = start;
   return Session.open({
     socketDir,

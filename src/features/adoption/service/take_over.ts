@@ -5,6 +5,7 @@
 
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { Failure } from "../../../core/failure.js";
 import type { NodeIdentity } from "../../../core/ruleset/members.js";
 import { writeFileDurably } from "../../../platform/durable_files.js";
 import { errorMessage, hasCode } from "../../../platform/errors.js";
@@ -65,10 +66,9 @@ export async function takeOver(options: TakeOverOptions): Promise<void> {
   }
   const { state } = await readControlData(dataDir);
   if (state !== "shut down" && state !== "shut down in recovery")
-    throw new Error(
-      `PostgreSQL in ${dataDir} did not shut down cleanly (state "${state}"). Hint: start it once more with its ` +
-        "previous manager.",
-    );
+    throw new Failure("TAKE_OVER_FAILED", `PostgreSQL in ${dataDir} did not shut down cleanly (state "${state}")`, {
+      hint: "start it once more with its previous manager",
+    });
 }
 
 /**
@@ -83,7 +83,8 @@ async function requireValidFirstRecord(options: TakeOverOptions): Promise<void> 
   const blocker = in_recovery
     ? null
     : await validateFirstRecord(options, () => openUnmanagedSession(options, postmaster));
-  if (blocker !== null) throw new Error(`${blocker.reason}. Hint: ${blocker.nextStep}`);
+  if (blocker !== null)
+    throw new Failure("TAKE_OVER_FAILED", blocker.reason, { hint: blocker.nextStep, layout: "open" });
 }
 
 /** A clean shutdown waits until every standby has received all WAL. One hung standby must not block it. */

@@ -4,8 +4,8 @@ import { FeedError } from "./feed_error.js";
 
 export const SNAPSHOT_FAILED = "could not complete the initial snapshot";
 export const RESTART_HINT =
-  'Hint: restart the feed with a copy of the tables (--snapshot, or start: "snapshot") or without one (--now, or ' +
-  'start: "now").';
+  'restart the feed with a copy of the tables (--snapshot, or start: "snapshot") or without one (--now, or ' +
+  'start: "now")';
 const INSUFFICIENT_PRIVILEGE = "42501";
 const UNDEFINED_OBJECT = "42704";
 /**
@@ -21,12 +21,11 @@ const OBJECT_IN_USE = "55006";
 export function startupError(what: string, error: unknown): FeedError {
   if (error instanceof FeedError) return error;
   if (!(error instanceof Error && "severity" in error && error.severity === "ERROR"))
-    return new FeedError("place_lost", `${what}: ${connectionErrorMessage(error)}. ${RESTART_HINT}`);
+    return new FeedError("place_lost", `${what}: ${connectionErrorMessage(error)}`, { hint: RESTART_HINT });
   const denied = "code" in error && error.code === INSUFFICIENT_PRIVILEGE;
   const hint =
-    ". Hint: grant this role SELECT on all tables of the publication, and BYPASSRLS if they have row security " +
-    "policies.";
-  return new FeedError("refused", `${connectionErrorMessage(error)}${denied ? hint : ""}`);
+    "grant this role SELECT on all tables of the publication, and BYPASSRLS if they have row security policies";
+  return new FeedError("refused", connectionErrorMessage(error), { hint: denied ? hint : undefined });
 }
 
 /**
@@ -42,14 +41,15 @@ export function decodingError(error: Error): FeedError {
   if (codeOf(error) === UNDEFINED_OBJECT) return missingChangesError(connectionErrorMessage(error));
   return new FeedError(
     "place_lost",
-    `could not continue decoding at the current WAL position: ${connectionErrorMessage(error)}. ${RESTART_HINT}`,
+    `could not continue decoding at the current WAL position: ${connectionErrorMessage(error)}`,
+    { hint: RESTART_HINT },
   );
 }
 
 /** The error for changes in the WAL that this consumer can never decode. */
 export function missingChangesError(text: string): FeedError {
   const cause = "if a publication is dropped and recreated, the changes made in between are not published";
-  return new FeedError("place_lost", `${text} (${cause}). ${RESTART_HINT}`);
+  return new FeedError("place_lost", `${text} (${cause})`, { hint: RESTART_HINT });
 }
 
 function codeOf(error: Error): string {

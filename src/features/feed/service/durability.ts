@@ -131,7 +131,8 @@ export class Durability {
       throw new FeedError(
         "refused",
         "could not confirm durability: synchronous_standby_names is empty, so this server acknowledges commits " +
-          "that no standby has. Hint: connect to a Quorate cluster.",
+          "that no standby has",
+        { hint: "connect to a Quorate cluster" },
       );
     this.#durableLsn = parseLsn(row.lsn);
     const { durableLsn } = this;

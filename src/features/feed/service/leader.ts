@@ -70,10 +70,9 @@ export async function findLeader(
     // database.
     const permanent = known === null ? reasons.find((reason) => PERMANENT_ERROR_HINTS.has(codeOf(reason))) : undefined;
     if (permanent !== undefined)
-      throw new FeedError(
-        "refused",
-        `${errorParts(permanent).reason}. Hint: ${errorParts(permanent).hint ?? PERMANENT_ERROR_HINTS.get(codeOf(permanent))}.`,
-      );
+      throw new FeedError("refused", errorParts(permanent).reason, {
+        hint: errorParts(permanent).hint ?? PERMANENT_ERROR_HINTS.get(codeOf(permanent)),
+      });
     throw new Error(text);
   }
 }

@@ -1,3 +1,4 @@
+import { Failure } from "../../../core/failure.js";
 import { formatLsn, parseLsn } from "../../../core/wal/lsn.js";
 import { connectionErrorMessage } from "../../../platform/errors.js";
 import { addressesOf } from "../../../postgres/session/logical_session.js";
@@ -28,11 +29,11 @@ export class RunningFeed implements Feed {
     logins: Logins | null = null,
   ) {
     if (!SLOT_NAME_PATTERN.test(slot) || slot.startsWith(RESERVED_PREFIX))
-      throw new FeedError(
-        "refused",
-        `invalid slot name "${slot}". Hint: set slot (--slot) to at most 63 lower-case letters, digits and ` +
-          `underscores, not starting with ${RESERVED_PREFIX}.`,
-      );
+      throw new FeedError("refused", `invalid slot name "${slot}"`, {
+        hint:
+          "set slot (--slot) to at most 63 lower-case letters, digits and underscores, not starting with " +
+          `${RESERVED_PREFIX}`,
+      });
     this.#start = start;
     this.#after =
       after === undefined
@@ -56,7 +57,8 @@ export class RunningFeed implements Feed {
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Transaction, void, undefined> {
-    if (this.#source !== null) throw new Error("a feed can be iterated only once. Hint: call feed() again.");
+    if (this.#source !== null)
+      throw new Failure("RUNNING_FEED_FAILED", "a feed can be iterated only once", { hint: "call feed() again" });
     const options = this.#options;
     const source = new Source(options, this.#after);
     this.#source = source;
@@ -89,7 +91,7 @@ function parseOption<Value>(read: () => Value, hint?: string): Value {
   try {
     return read();
   } catch (error) {
-    throw new FeedError("refused", `${connectionErrorMessage(error)}${hint === undefined ? "" : `. Hint: ${hint}.`}`);
+    throw new FeedError("refused", connectionErrorMessage(error), { hint });
   }
 }
 

@@ -1,6 +1,7 @@
 /** Manages a consumer's logical replication slot on the leader. */
 
 import { type Client, escapeIdentifier, escapeLiteral } from "pg";
+import { withHint } from "../../../core/failure.js";
 import { identifier, psqlCommand, qualifiedName, sql } from "../../../core/sql_hint.js";
 import { type Lsn, parseLsn } from "../../../core/wal/lsn.js";
 import { firstRow } from "../../../postgres/session/logical_session.js";
@@ -33,24 +34,22 @@ export async function checkLeader(
 ): Promise<void> {
   const level = await firstRow<{ wal_level: string }>(session, "show wal_level");
   if (level?.wal_level !== "logical")
-    throw new FeedError(
-      "refused",
-      `wal_level is ${level?.wal_level}, but a feed requires logical. Hint: run quorate config set ` +
-        "wal_level=logical --restart.",
-    );
+    throw new FeedError("refused", `wal_level is ${level?.wal_level}, but a feed requires logical`, {
+      hint: "run quorate config set wal_level=logical --restart",
+    });
   const { rows } = await session.query<{ pubname: string }>("select pubname from pg_catalog.pg_publication");
   const missing = publications.filter((name) => !rows.some(({ pubname }) => pubname === name));
   const here = await firstRow<{ database: string }>(session, "select pg_catalog.current_database() as database");
   if (missing.length > 0)
-    throw new FeedError(
-      "refused",
-      `publication ${missing.join(", ")} does not exist in database ${here?.database}. Hint: connect to the ` +
-        "database that contains the publication, or replace TABLES and run: " +
+    throw new FeedError("refused", `publication ${missing.join(", ")} does not exist in database ${here?.database}`, {
+      hint:
+        "connect to the database that contains the publication, or replace TABLES and run: " +
         psqlCommand(
           { database: here?.database },
           sql`CREATE PUBLICATION ${identifier(missing[0] ?? "")} FOR TABLE TABLES`,
         ),
-    );
+      layout: "open",
+    });
   const warning = await replicaIdentityWarning(session, publications);
   if (warning !== null) note(warning);
 }
@@ -130,14 +129,15 @@ function requireFeedSlot({ plugin, database, here }: SlotRow, slot: string): voi
   throw new FeedError(
     "refused",
     `replication slot ${slot} belongs to another application (${plugin ?? "physical"}, database ` +
-      `${database ?? "none"}). Hint: choose another slot name.`,
+      `${database ?? "none"})`,
+    { hint: "choose another slot name" },
   );
 }
 
 function slotInUseMessage({ active_pid }: SlotRow, slot: string): string {
-  return (
-    `replication slot ${slot} is in use by another connection (PostgreSQL PID ${active_pid}). Hint: stop the other ` +
-    "consumer, or give each consumer its own slot."
+  return withHint(
+    `replication slot ${slot} is in use by another connection (PostgreSQL PID ${active_pid})`,
+    "stop the other consumer, or give each consumer its own slot",
   );
 }
 
@@ -158,10 +158,9 @@ function slotLostError(slot: string, reason: string, leader: Leader): FeedError 
   const limit = survivesFailover(leader)
     ? ""
     : ` PostgreSQL ${leader.major} does not preserve logical slots across a leader change; version 17 and later do.`;
-  return new FeedError(
-    "place_lost",
-    `could not resume from replication slot ${slot}: ${reason}.${limit} ${RESTART_HINT}`,
-  );
+  return new FeedError("place_lost", `could not resume from replication slot ${slot}: ${reason}.${limit}`, {
+    hint: RESTART_HINT,
+  });
 }
 
 const MAX_LISTED_TABLES = 3;
@@ -187,9 +186,11 @@ export async function replicaIdentityWarning(session: Client, publications: read
   if (first === undefined) return null;
   const listed = rows.slice(0, MAX_LISTED_TABLES).map(({ name }) => name);
   const more = rows.length > MAX_LISTED_TABLES ? ` and ${rows.length - MAX_LISTED_TABLES} more` : "";
-  return (
+  return withHint(
     `PostgreSQL rejects every UPDATE and DELETE on ${listed.join(", ")}${more}, because a published table needs a ` +
-    "primary key or another replica identity. Hint: add a primary key, or run: " +
-    psqlCommand({ database: first.database }, sql`ALTER TABLE ${qualifiedName(first.name)} REPLICA IDENTITY FULL`)
+      "primary key or another replica identity",
+    "add a primary key, or run: " +
+      psqlCommand({ database: first.database }, sql`ALTER TABLE ${qualifiedName(first.name)} REPLICA IDENTITY FULL`),
+    "open",
   );
 }

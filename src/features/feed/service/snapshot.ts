@@ -89,8 +89,8 @@ async function cancelCopy(copy: TableCopy, session: Client, walsender: Client): 
 function unsupportedVersionError({ table }: PublishedTable): FeedError {
   return new FeedError(
     "refused",
-    `could not copy ${table.schema}.${table.name} safely: its row filter uses a generated column. Hint: update ` +
-      "PostgreSQL to 15.8, 16.4 or later.",
+    `could not copy ${table.schema}.${table.name} safely: its row filter uses a generated column`,
+    { hint: "update PostgreSQL to 15.8, 16.4 or later" },
   );
 }
 

@@ -107,9 +107,9 @@ function slotLostError(error: Error): FeedError {
     "could not complete the initial snapshot: the connection that held its temporary slot was lost " +
     `(${connectionErrorMessage(error)})`;
   const ended = "code" in error && error.code === ADMIN_SHUTDOWN;
-  const next = ended
-    ? ". Either the retained WAL was about to fill the disk, or an administrator terminated the connection. " +
-      "Hint: add disk space if the snapshot needs more time, and restart the feed."
-    : ". Hint: restart the feed.";
-  return new FeedError("place_lost", `${what}${next}`);
+  if (!ended) return new FeedError("place_lost", what, { hint: "restart the feed" });
+  const causes = "Either the retained WAL was about to fill the disk, or an administrator terminated the connection";
+  return new FeedError("place_lost", `${what}. ${causes}`, {
+    hint: "add disk space if the snapshot needs more time, and restart the feed",
+  });
 }

@@ -10,6 +10,7 @@ import { loadConfig } from "../../../config/load.js";
 import { formatProblem } from "../../../config/problems.js";
 import { ConfigSource } from "../../../config/source.js";
 import { readText } from "../../../config/text.js";
+import type { FailureOptions } from "../../../core/failure.js";
 import { errorMessage } from "../../../platform/errors.js";
 import { readMaterial, type TlsMaterial, type TlsPaths } from "../../../platform/tls/material.js";
 import { CONFIG_FILE, NODE_FILE, NODE_TLS_DIR, nodeOfEnvironmentFile, tlsPathsIn } from "../layout.js";
@@ -30,7 +31,8 @@ export interface Bundle {
 
 type Context = Pick<AdminContext, "env">;
 
-const invalid = (message: string) => new CommandFailed(EXIT.configuration, "invalid_bundle", message);
+const invalid = (message: string, options?: FailureOptions) =>
+  new CommandFailed(EXIT.configuration, "invalid_bundle", message, options);
 
 export async function readBundle(context: Context, dir: string, configDir: string): Promise<Bundle> {
   const file = join(dir, CONFIG_FILE);
@@ -43,7 +45,7 @@ export async function readBundle(context: Context, dir: string, configDir: strin
   const { config } = loaded;
   const node = config.nodes.find((each) => each.id === id);
   if (node === undefined)
-    throw invalid(`${join(dir, NODE_FILE)} does not name a node of ${file}. Hint: copy the bundle again.`);
+    throw invalid(`${join(dir, NODE_FILE)} does not name a node of ${file}`, { hint: "copy the bundle again" });
   requireBundledTls({ ...config, file }, configDir);
   const paths = tlsPathsIn(join(dir, NODE_TLS_DIR));
   const texts = new Map<string, string>();
@@ -70,11 +72,13 @@ async function readPart(context: Context, path: string): Promise<string> {
     const hint = isLink
       ? "copy the bundle with a command that follows symbolic links, such as scp -r or rsync -rL"
       : "specify a copy of bundles/NODE, which quorate init creates";
-    throw invalid(`could not read the bundle: ${errorMessage(error)}. Hint: ${hint}.`);
+    throw invalid(`could not read the bundle: ${errorMessage(error)}`, { hint });
   });
   requireTrustedPath(context, path);
   if (!info.isFile() || (info.mode & 0o022) !== 0)
-    throw invalid(`${path} is not a regular file that only its owner can write. Hint: check it, and run chmod go-w.`);
+    throw invalid(`${path} is not a regular file that only its owner can write`, {
+      hint: "check it, and run chmod go-w",
+    });
   const read = await readText(path);
   if (read.kind === "refused") throw invalid(`could not read ${path}: ${read.message}`);
   return read.text;

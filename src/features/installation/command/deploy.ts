@@ -1,4 +1,5 @@
 /** `quorate deploy`: installs the package and runs `quorate setup` on each host, over SSH. */
+
 import { stat } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { requireNodeByName, SYSTEM_CONFIG_DIR } from "../../../admin_client/configuration/lookup.js";
@@ -7,6 +8,7 @@ import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
 import { requireClientTls } from "../../../admin_client/sidecars/certificates.js";
 import { fetchAllStatuses, mostCurrentStatus } from "../../../admin_client/sidecars/status_query.js";
 import type { ClusterConfig, NodeConfig } from "../../../config/cluster_config.js";
+import type { FailureOptions } from "../../../core/failure.js";
 import { clusterState } from "../../../core/status/cluster_state.js";
 import { deadlineAfter, pollUntil } from "../../../platform/polling.js";
 import { runProgram } from "../../../platform/process/run_program.js";
@@ -49,7 +51,8 @@ export async function deploy(context: AdminContext, request: DeployRequest): Pro
       throw new CommandFailed(
         EXIT.failed,
         "deploy_failed",
-        `could not set up ${node.id} as root@${node.host}: ${failure}. Hint: fix the error above, and repeat the command.`,
+        `could not set up ${node.id} as root@${node.host}: ${failure}`,
+        { hint: "fix the error above, and repeat the command" },
       );
   }
   if (request.waitMs !== null) await waitUntilHealthy(context, config, request.waitMs);
@@ -63,9 +66,11 @@ export async function deploy(context: AdminContext, request: DeployRequest): Pro
 }
 
 async function requirePackages({ packageFile, packages, nodes }: DeployRequest): Promise<void> {
-  const usage = (message: string) => new CommandFailed(EXIT.usage, "invalid_argument", message);
+  const usage = (message: string, options?: FailureOptions) =>
+    new CommandFailed(EXIT.usage, "invalid_argument", message, options);
   const isPackage = (name: string) => /\.(deb|rpm)$/.test(name);
-  if (nodes.some(isPackage)) throw usage("more than one package was specified. Hint: name the file of one version.");
+  if (nodes.some(isPackage))
+    throw usage("more than one package was specified", { hint: "name the file of one version" });
   if (!isPackage(packageFile) || (await stat(packageFile).catch(() => null))?.isFile() !== true)
     throw usage(`could not find a .deb or .rpm file at ${packageFile}`);
   const invalid = packages.find((name) => !PACKAGE_NAME.test(name));
@@ -111,7 +116,7 @@ async function waitUntilHealthy(context: AdminContext, config: ClusterConfig, wa
   throw new CommandFailed(
     EXIT.failed,
     "not_healthy",
-    `timed out waiting for cluster ${config.cluster} to become healthy. The hosts are set up. Hint: quorate status shows ` +
-      "what is missing.",
+    `timed out waiting for cluster ${config.cluster} to become healthy. The hosts are set up`,
+    { hint: "quorate status shows what is missing" },
   );
 }

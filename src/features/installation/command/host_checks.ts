@@ -5,14 +5,15 @@ import { join } from "node:path";
 import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
 import { type ClusterConfig, hasCommitGuard, type NodeConfig, postgresDirOf } from "../../../config/cluster_config.js";
 import { isLoopback, isOnThisHost } from "../../../config/hosts.js";
-import { errorCodeOf } from "../../../core/failure.js";
+import { errorCodeOf, type FailureOptions, withHint } from "../../../core/failure.js";
 import { errorMessage, hasCode } from "../../../platform/errors.js";
 import { exists } from "../../../platform/exists.js";
 import { hostResolver } from "../../../platform/host_resolver.js";
 import { shellQuote } from "../../../platform/shell_quote.js";
 import { type SetupHost, unitProperty } from "./host.js";
 
-const refused = (code: string, message: string) => new CommandFailed(EXIT.refused, code, message);
+const refused = (code: string, message: string, options?: FailureOptions) =>
+  new CommandFailed(EXIT.refused, code, message, options);
 
 /**
  * Rejects the bundle of another host. Returns a warning if no node has an address of this host, as behind NAT.
@@ -30,10 +31,10 @@ export async function checkAddress(
     if (await isLocal(other))
       throw refused(
         "wrong_host",
-        `the bundle is for ${node.id} on ${node.host}, but this is the host of ${other.id} (${other.host}). Hint: ` +
-          `use the bundle of ${other.id}.`,
+        `the bundle is for ${node.id} on ${node.host}, but this is the host of ${other.id} (${other.host})`,
+        { hint: `use the bundle of ${other.id}` },
       );
-  return `${node.host} is not an address of this host. Hint: check that the other nodes reach this host at it.`;
+  return withHint(`${node.host} is not an address of this host`, "check that the other nodes reach this host at it");
 }
 
 /** A name that does not resolve has no addresses, which `checkAddress` reports. */
@@ -53,7 +54,11 @@ export async function checkCommitGuard(host: SetupHost, node: NodeConfig, binDir
   if (!hasCommitGuard(node)) return null;
   const { ok, stderr } = await host.testCommitGuard(binDir);
   if (ok) return null;
-  return `${stderr.split("\n")[0]}. A bootstrap waits for the module. Hint: build it with quorate commit-guard install --bin-dir ${shellQuote(binDir)}`;
+  return withHint(
+    `${stderr.split("\n")[0]}. A bootstrap waits for the module`,
+    `build it with quorate commit-guard install --bin-dir ${shellQuote(binDir)}`,
+    "open",
+  );
 }
 
 /** Binds the port briefly, on the addresses on which the node will listen. */
@@ -68,11 +73,11 @@ export function isPortInUse({ host }: NodeConfig, port: number): Promise<boolean
 }
 
 export function portInUse(port: number, key: string): CommandFailed {
-  return refused(
-    "port_in_use",
-    `port ${port} is already in use. Hint: find the process with ss -ltnp 'sport = :${port}' and stop it, or set ` +
-      `another ${key} in the configuration of all hosts.`,
-  );
+  return refused("port_in_use", `port ${port} is already in use`, {
+    hint:
+      `find the process with ss -ltnp 'sport = :${port}' and stop it, or set another ${key} in the ` +
+      "configuration of all hosts",
+  });
 }
 
 /**
@@ -96,18 +101,15 @@ export async function checkPorts(
   if (service === null) throw portInUse(port, "postgres.port");
   const problem = `port ${port} is already in use by ${service.unit}`;
   if (!service.unused)
-    throw refused(
-      "postgres_has_data",
-      `${problem}, which has databases, tables, roles or clients. Hint: to keep its data, convert it as described in ` +
-        `docs/installation/existing-cluster.md. Otherwise run systemctl mask --now ${service.unit}, or set another ` +
-        "postgres.port.",
-    );
+    throw refused("postgres_has_data", `${problem}, which has databases, tables, roles or clients`, {
+      hint:
+        "to keep its data, convert it as described in docs/installation/existing-cluster.md. Otherwise run " +
+        `systemctl mask --now ${service.unit}, or set another postgres.port`,
+    });
   if (mayDisable) return service.unit;
-  throw refused(
-    "postgres_running",
-    `${problem}, an empty PostgreSQL cluster. Hint: add --disable-postgresql to stop and mask that service; its ` +
-      "files are kept.",
-  );
+  throw refused("postgres_running", `${problem}, an empty PostgreSQL cluster`, {
+    hint: "add --disable-postgresql to stop and mask that service; its files are kept",
+  });
 }
 
 /** Returns the postmaster's PID, and whether the cluster is as initdb left it. 16384 is FirstNormalObjectId. */
@@ -147,9 +149,10 @@ export async function checkStoppedPostgres(host: SetupHost, { postgres }: NodeCo
     // Debian's instances are started by postgresql.service, and cannot be disabled individually.
     const isInstance = unit.includes("@");
     if (!(await isEnabled(unit)) || (isInstance && !(await isEnabled("postgresql.service")))) continue;
-    return (
-      `${unit} is stopped but enabled, and may take port ${postgres.port} at the next boot. Hint: run systemctl ` +
-      `${isInstance ? "mask" : "disable"} ${unit}`
+    return withHint(
+      `${unit} is stopped but enabled, and may take port ${postgres.port} at the next boot`,
+      `run systemctl ${isInstance ? "mask" : "disable"} ${unit}`,
+      "open",
     );
   }
   return null;

@@ -92,14 +92,11 @@ function readRequest(request: InitRequest): NewCluster | null {
   )
     return null;
   if (cluster === null)
-    throw new CommandFailed(EXIT.usage, "missing_argument", "missing cluster name. Hint: specify --cluster NAME.");
+    throw new CommandFailed(EXIT.usage, "missing_argument", "missing cluster name", { hint: "specify --cluster NAME" });
   if (!CLUSTER_NAME.test(cluster))
-    throw new CommandFailed(
-      EXIT.usage,
-      "invalid_cluster_name",
-      `invalid cluster name ${JSON.stringify(cluster)}. Hint: use at most 63 letters, digits, \`_\`, \`.\` and \`-\`, ` +
-        "beginning with a letter or digit.",
-    );
+    throw new CommandFailed(EXIT.usage, "invalid_cluster_name", `invalid cluster name ${JSON.stringify(cluster)}`, {
+      hint: "use at most 63 letters, digits, `_`, `.` and `-`, beginning with a letter or digit",
+    });
   if (dataRoot !== null) requirePlainPath("--data-dir", "invalid_data_dir", dataRoot);
   if (backupDir !== undefined) requirePlainPath("--backup", "invalid_argument", backupDir);
   return { cluster, dataRoot, detectMs, backupDir, nodes: readNodeList(request) };
@@ -108,7 +105,7 @@ function readRequest(request: InitRequest): NewCluster | null {
 function requirePlainPath(option: string, code: string, path: string): void {
   if (isAbsolute(path) && !/[$\p{Cc}]/u.test(path)) return;
   const hint = "specify an absolute path without `$`";
-  throw new CommandFailed(EXIT.usage, code, `invalid ${option} ${JSON.stringify(path)}. Hint: ${hint}.`);
+  throw new CommandFailed(EXIT.usage, code, `invalid ${option} ${JSON.stringify(path)}`, { hint });
 }
 
 async function requireNoOtherConfig(dir: string, wanted: NewCluster | null): Promise<void> {
@@ -117,14 +114,15 @@ async function requireNoOtherConfig(dir: string, wanted: NewCluster | null): Pro
     throw new CommandFailed(
       EXIT.refused,
       "config_exists",
-      `${other} exists, and a new ${CONFIG_FILE} would take precedence. Hint: rename it to ${CONFIG_FILE}, or specify ` +
-        "another directory with --dir.",
+      `${other} exists, and a new ${CONFIG_FILE} would take precedence`,
+      { hint: `rename it to ${CONFIG_FILE}, or specify another directory with --dir` },
     );
   if (wanted === null)
     throw new CommandFailed(
       EXIT.usage,
       "missing_argument",
-      `missing hosts: ${dir} has no ${CONFIG_FILE} that lists them. Hint: run quorate init --cluster NAME HOST HOST HOST`,
+      `missing hosts: ${dir} has no ${CONFIG_FILE} that lists them`,
+      { hint: "run quorate init --cluster NAME HOST HOST HOST", layout: "open" },
     );
 }
 
@@ -144,12 +142,9 @@ function requireSameCluster({ cluster, nodes, timings, file }: ClusterConfig, wa
     );
   const hasSameKeys = cluster === wanted.cluster && detectMs === timings.detect_ms && nodes.some(backsUp);
   if (hasSameKeys && nodes.length === wanted.nodes.length && wanted.nodes.every(isListed)) return;
-  throw new CommandFailed(
-    EXIT.refused,
-    "config_exists",
-    `${file} already exists and differs from the arguments. Hint: edit the file and run quorate init without hosts, ` +
-      "or specify another directory with --dir.",
-  );
+  throw new CommandFailed(EXIT.refused, "config_exists", `${file} already exists and differs from the arguments`, {
+    hint: "edit the file and run quorate init without hosts, or specify another directory with --dir",
+  });
 }
 
 /** Requires that every node reads its certificate from where a bundle has it, given the directory of the file. */
@@ -159,8 +154,12 @@ export function requireBundledTls({ nodes, file }: ClusterConfig, dir: string): 
   throw new CommandFailed(
     EXIT.configuration,
     "unsupported_tls_paths",
-    `${file} does not use the TLS files of a bundle for ${other.id}. Hint: set \`tls: { ca: tls/ca.crt, cert: ` +
-      "tls/tls.crt, key: tls/tls.key }` at the top level, or install the files by hand.",
+    `${file} does not use the TLS files of a bundle for ${other.id}`,
+    {
+      hint:
+        "set `tls: { ca: tls/ca.crt, cert: tls/tls.crt, key: tls/tls.key }` at the top level, or install the " +
+        "files by hand",
+    },
   );
 }
 
@@ -179,8 +178,8 @@ async function writeCertificates(
     throw new CommandFailed(
       EXIT.refused,
       "ca_missing",
-      `could not find the CA of cluster ${cluster}: ${ca} does not exist, and the running nodes would reject a new ` +
-        "CA. Hint: run the command in the directory where the cluster's certificates were created.",
+      `could not find the CA of cluster ${cluster}: ${ca} does not exist, and the running nodes would reject a new CA`,
+      { hint: "run the command in the directory where the cluster's certificates were created" },
     );
   const all: { identity: Identity; hosts: string[] }[] = [
     { identity: { kind: "admin" }, hosts: [] },
@@ -235,11 +234,9 @@ async function requireUsable(paths: ReturnType<typeof tlsPathsIn>, cluster: stri
 async function writeBundle(context: Context, files: NewFiles, dir: string, id: string): Promise<void> {
   const bundle = bundleDir(dir, id);
   const conflict = (path: string) =>
-    new CommandFailed(
-      EXIT.refused,
-      "bundle_differs",
-      `${path} exists and differs from what quorate init would write. Hint: move it aside and repeat the command.`,
-    );
+    new CommandFailed(EXIT.refused, "bundle_differs", `${path} exists and differs from what quorate init would write`, {
+      hint: "move it aside and repeat the command",
+    });
   const nodeFile = join(bundle, NODE_FILE);
   const tlsDir = join(bundle, NODE_TLS_DIR);
   for (const path of [nodeFile, tlsDir]) requireTrustedPath(context, path);

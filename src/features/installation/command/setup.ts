@@ -7,6 +7,7 @@ import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
 import { fetchNodeStatus, type StatusResponse } from "../../../admin_client/sidecars/status_query.js";
 import { isLoopback } from "../../../config/hosts.js";
 import { loadConfig } from "../../../config/load.js";
+import { withHint } from "../../../core/failure.js";
 import { exists, readIfExists } from "../../../platform/exists.js";
 import { deadlineAfter, poll, pollUntil } from "../../../platform/polling.js";
 import { bootstrapRecordPaths } from "../../../sidecar/state_files/bootstrap_record.js";
@@ -89,16 +90,18 @@ export async function setUpHost(context: AdminContext, host: SetupHost, request:
 
 async function requireUnit(host: SetupHost): Promise<void> {
   if (!host.isRoot)
-    throw new CommandFailed(EXIT.refused, "not_root", "quorate setup must be run as root. Hint: use sudo.");
+    throw new CommandFailed(EXIT.refused, "not_root", "quorate setup must be run as root", { hint: "use sudo" });
   const state = await unitProperty(host, UNIT, "LoadState");
   if (state === "loaded") return;
   throw new CommandFailed(
     EXIT.refused,
     "unit_unavailable",
     state === null
-      ? "could not run systemctl. Hint: on a host without systemd, start the sidecar with quorate run."
-      : `could not load ${UNIT}: its state is ${state}. Hint: install the .deb or .rpm package, or copy ` +
-          "deploy/quorate.service to /etc/systemd/system.",
+      ? withHint("could not run systemctl", "on a host without systemd, start the sidecar with quorate run")
+      : withHint(
+          `could not load ${UNIT}: its state is ${state}`,
+          "install the .deb or .rpm package, or copy deploy/quorate.service to /etc/systemd/system",
+        ),
   );
 }
 
@@ -106,12 +109,9 @@ async function requireUnit(host: SetupHost): Promise<void> {
 async function findMissingFiles(host: SetupHost, bundle: Bundle): Promise<readonly HostFile[]> {
   const { configText, node, tlsTexts } = bundle;
   const conflict = (detail: string) =>
-    new CommandFailed(
-      EXIT.refused,
-      "already_configured",
-      `this host is already configured: ${detail}. Hint: quorate setup replaces no file. Edit the installed file, or ` +
-        "move it aside if it is obsolete.",
-    );
+    new CommandFailed(EXIT.refused, "already_configured", `this host is already configured: ${detail}`, {
+      hint: "quorate setup replaces no file. Edit the installed file, or move it aside if it is obsolete",
+    });
   const configured = nodeOfEnvironmentFile((await readIfExists(host.environmentFile)) ?? "");
   if (configured !== null && configured !== node.id) throw conflict(`${host.environmentFile} names node ${configured}`);
   const otherExtension = join(host.configDir, "quorate.yml");
@@ -169,11 +169,9 @@ async function systemctl(host: SetupHost, ...args: readonly string[]): Promise<v
 }
 
 function serviceFailed(problem: string, unit: string): CommandFailed {
-  return new CommandFailed(
-    EXIT.failed,
-    "service_failed",
-    `${problem}\nThe files are installed. Hint: see journalctl -u ${unit}, and repeat the command.`,
-  );
+  return new CommandFailed(EXIT.failed, "service_failed", `${problem}\nThe files are installed`, {
+    hint: `see journalctl -u ${unit}, and repeat the command`,
+  });
 }
 
 /** Queries over loopback, because the host may be unable to reach its own public address. */
@@ -206,8 +204,8 @@ async function waitForBootstrap({ stderr }: AdminContext, bundle: Bundle, waitMs
   throw new CommandFailed(
     EXIT.failed,
     "not_bootstrapped",
-    `timed out waiting for the bootstrap of cluster ${config.cluster}. The sidecar of ${node.id} keeps running. Hint: ` +
-      "quorate status shows what is missing.",
+    `timed out waiting for the bootstrap of cluster ${config.cluster}. The sidecar of ${node.id} keeps running`,
+    { hint: "quorate status shows what is missing" },
   );
 }
 

@@ -3,6 +3,7 @@
  * after which the empty nodes would otherwise bootstrap an empty cluster under the same name.
  */
 
+import { withHint } from "../../../core/failure.js";
 import type { Problem } from "../../../core/messages/postgres_facts.js";
 import { problemOf } from "./failures.js";
 import type { AdapterContext, NodeState } from "./node_state.js";
@@ -62,7 +63,7 @@ export async function lookUpRecord(context: AdapterContext): Promise<RecordLooku
     return (await isRecorded(context)) ? "recorded" : "absent";
   } catch (error) {
     const { code, text, next } = problemOf(error, BOOTSTRAP_POSTPONED);
-    context.logger.warn({ mark: "bootstrap_postponed", code }, `${text}. Hint: ${next}.`);
+    context.logger.warn({ mark: "bootstrap_postponed", code }, withHint(text, next));
     return "unknown";
   }
 }

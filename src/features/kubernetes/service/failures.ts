@@ -1,5 +1,6 @@
 /** Reports lasting failures of the adapter as problems, with one log event per cause instead of one per retry. */
 
+import { withHint } from "../../../core/failure.js";
 import type { Problem } from "../../../core/messages/postgres_facts.js";
 import type { ProblemCode } from "../../../core/messages/status_codes.js";
 import { errorMessage } from "../../../platform/errors.js";
@@ -62,7 +63,7 @@ export class Failures {
     const problems = all.filter(({ code }, index) => all.findIndex((other) => other.code === code) === index);
     report(problems);
     for (const { code, text, next } of problems) {
-      if (!this.logged.has(code)) logger.warn({ mark: "kubernetes_failed", code }, `${text}. Hint: ${next}.`);
+      if (!this.logged.has(code)) logger.warn({ mark: "kubernetes_failed", code }, withHint(text, next));
       this.logged.add(code);
     }
     if (problems.length > 0) return;

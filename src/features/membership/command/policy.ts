@@ -96,10 +96,8 @@ function parseYaml(text: string): unknown {
     return parse(text) as unknown;
   } catch (error) {
     const reason = error instanceof Error ? error.message.split("\n")[0] : String(error);
-    throw new CommandFailed(
-      EXIT.usage,
-      "policy_syntax_error",
-      `could not parse policy: ${reason}. Hint: quote the argument, as in '{ zones: 2 }'.`,
-    );
+    throw new CommandFailed(EXIT.usage, "policy_syntax_error", `could not parse policy: ${reason}`, {
+      hint: "quote the argument, as in '{ zones: 2 }'",
+    });
   }
 }

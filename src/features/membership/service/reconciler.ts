@@ -2,6 +2,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { DesiredRuleset } from "../../../config/desired_ruleset.js";
+import { withHint } from "../../../core/failure.js";
 import type { NodeStatus } from "../../../core/messages/nodes.js";
 import type { Problem } from "../../../core/messages/postgres_facts.js";
 import { hasOwnEligibility, regionSettingsOf } from "../../../core/ruleset/home.js";
@@ -170,7 +171,7 @@ export class Reconciler {
     this.lastProblem = text;
     if (obstacle === null || text === null) return this.options.reportProblems([]);
     const { code, next } = obstacle;
-    this.options.logger.info({ mark: "membership_pending", code }, `${text}. Hint: ${next}.`);
+    this.options.logger.info({ mark: "membership_pending", code }, withHint(text, next));
     this.options.reportProblems([{ code: "membership_pending", text, next }]);
   }
 }

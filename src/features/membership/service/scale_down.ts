@@ -2,6 +2,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { ClusterConfig } from "../../../config/cluster_config.js";
+import { withHint } from "../../../core/failure.js";
 import { effectiveRulesetsOf } from "../../../core/ruleset/effective_rulesets.js";
 import { memberAmong } from "../../../core/ruleset/ruleset.js";
 import type { State } from "../../../core/state/state.js";
@@ -55,8 +56,10 @@ export async function leaveIfUnlisted(options: ScaleDownOptions): Promise<ScaleD
   }
   logger.warn(
     { mark: "not_removed" },
-    `could not leave the cluster in time: ${self} stops although it is still a member. Hint: quorate status shows ` +
-      "what the leader is waiting for; it removes this node as soon as it can.",
+    withHint(
+      `could not leave the cluster in time: ${self} stops although it is still a member`,
+      "quorate status shows what the leader is waiting for; it removes this node as soon as it can",
+    ),
   );
   return "not_removed";
 }

@@ -1,6 +1,7 @@
 /** The prompts and results of `quorate join`, `remove` and `policy`. */
 
 import { describeChangeFailure } from "../../../admin_client/refusal.js";
+import { withHint } from "../../../core/failure.js";
 import { validateRuleset } from "../../../core/quorum/validate_ruleset.js";
 import { describeFaultTolerance, rulesetFromStatus } from "../../../core/status/fault_tolerance_summary.js";
 import type { MembershipJson, PolicyJson } from "../../../json_output/membership.js";
@@ -34,6 +35,7 @@ export function formatMembershipChange(verb: "join" | "remove", json: Membership
 export function formatPolicyChange({ ok, dry_run, plan, refusal, reason, took_ms, next_step }: PolicyJson): string {
   if (ok && dry_run) return "the change can start now; nothing was changed";
   if (ok) return `policy applied (took ${took_ms} ms)\nnext: ${next_step}`;
-  if (dry_run && plan !== null) return `the change cannot start now: ${refusal?.reason}. Hint: ${refusal?.next_step}`;
+  if (dry_run && plan !== null)
+    return withHint(`the change cannot start now: ${refusal?.reason}`, refusal?.next_step, "open");
   return describeChangeFailure({ refusal, reason });
 }

@@ -1,4 +1,5 @@
 /** The commands of `quorate migrate`, except `verify`. */
+
 import { setTimeout as sleep } from "node:timers/promises";
 import { requireConfirmation } from "../../../admin_client/confirmation.js";
 import { type Cluster, stderrLines, writeLines } from "../../../admin_client/context.js";
@@ -10,6 +11,7 @@ import type { CliContext } from "../../../cli/context.js";
 import { printResult } from "../../../cli/output/render.js";
 import type { ClusterConfig } from "../../../config/cluster_config.js";
 import { parseDuration } from "../../../config/units.js";
+import { withHint } from "../../../core/failure.js";
 import { hasPostgres } from "../../../core/status/cluster_state.js";
 import { errorMessage } from "../../../platform/errors.js";
 import type { CheckRequest, CutoverVerification, Endpoint, FinishResult, Progress } from "../schema.js";
@@ -63,11 +65,10 @@ async function freeSpaceOf(
 
 export const runCheck: Action = async ({ context, options, address, waits }) => {
   if (address === undefined)
-    throw new CommandFailed(
-      EXIT.usage,
-      "missing_argument",
-      "missing source connection string. Hint: quorate migrate check postgresql://postgres@10.0.0.1/",
-    );
+    throw new CommandFailed(EXIT.usage, "missing_argument", "missing source connection string", {
+      hint: "quorate migrate check postgresql://postgres@10.0.0.1/",
+      layout: "open",
+    });
   // The source can be checked long before the target exists.
   const target = await targetOf(context, options).catch((error: unknown) => {
     if (!(error instanceof CommandFailed)) throw error;
@@ -114,7 +115,7 @@ export const runStart: Action = async (invocation) => {
 const errorsIn = (progress: Progress | null) => progress?.databases.reduce((sum, { errors }) => sum + errors, 0) ?? 0;
 
 const progressJson = ({ brokenHint, ...progress }: Progress) =>
-  brokenHint === undefined ? progress : { ...progress, broken: `${progress.broken}. Hint: ${brokenHint}` };
+  progress.broken === null ? progress : { ...progress, broken: withHint(progress.broken, brokenHint, "open") };
 
 const isCatchingUp = (progress: Progress) =>
   progress.phase === "copying" || (progress.serves !== null && !hasLowLag(progress));
@@ -181,7 +182,7 @@ export const runSourceLost: Action = async (invocation) => {
     report: stderrLines(context),
   });
   const json = { schema: "quorate.move_source_lost/1", ok: true, databases: losses };
-  const text = `${possibleLossText(losses)}\nthe target cluster is active. Hint: run quorate migrate end`;
+  const text = withHint(`${possibleLossText(losses)}\nthe target cluster is active`, "run quorate migrate end", "open");
   printResult(context, options, json, () => text);
 };
 
@@ -255,8 +256,8 @@ function stillExcluded(nodes: readonly string[], { exitCode, code, message }: Co
   return new CommandFailed(
     exitCode,
     code,
-    `the migration is over, but no failover to ${nodes.join(" or ")} is possible yet. Hint: fix the following ` +
-      `error, then run ${commands}\n${message}`,
+    `the migration is over, but no failover to ${nodes.join(" or ")} is possible yet`,
+    { hint: `fix the following error, then run ${commands}\n${message}`, layout: "open" },
   );
 }
 
@@ -279,8 +280,8 @@ async function cancel(invocation: Invocation): Promise<FinishResult> {
   throw new CommandFailed(
     EXIT.unreachable,
     "target_unreachable",
-    "could not cancel the migration: the address of the source is stored on the unreachable target. Hint: to " +
-      "clean up only the source, run quorate migrate cancel ADDRESS",
+    "could not cancel the migration: the address of the source is stored on the unreachable target",
+    { hint: "to clean up only the source, run quorate migrate cancel ADDRESS", layout: "open" },
   );
 }
 

@@ -94,9 +94,8 @@ export async function endpointsOf({ context, options, address, waits }: Invocati
   const uri = address ?? (await migration.recordedSourceAddress(to));
   if (uri !== null) waits.watch(to, ...(options.sourceLost === true ? [] : [sourceAt(uri)]));
   if (uri !== null) return { config, to, from: sourceAt(uri) };
-  throw new CommandFailed(
-    EXIT.refused,
-    "no_migration",
-    "no migration is in progress. Hint: run quorate migrate start ADDRESS, with the address of the source",
-  );
+  throw new CommandFailed(EXIT.refused, "no_migration", "no migration is in progress", {
+    hint: "run quorate migrate start ADDRESS, with the address of the source",
+    layout: "open",
+  });
 }

@@ -4,6 +4,7 @@ import { requireClientTls } from "../../../admin_client/sidecars/certificates.js
 import { requireConfig } from "../../../cli/arguments/options.js";
 import type { CliContext } from "../../../cli/context.js";
 import type { ClusterConfig } from "../../../config/cluster_config.js";
+import { hintLine } from "../../../core/failure.js";
 import { CHECK_TLS_SECRET, inKubernetes } from "../../../platform/deployment.js";
 import { errorMessage } from "../../../platform/errors.js";
 import { Mutex } from "../../../platform/mutex.js";
@@ -15,7 +16,7 @@ import { certificateFindings, poolerKeyPaths, requestRelease } from "./renewal.j
 
 const certificateHint = () =>
   inKubernetes()
-    ? `Hint: ${CHECK_TLS_SECRET}.`
+    ? hintLine(`${CHECK_TLS_SECRET}.`)
     : "This command needs the certificate from `quorate tls init --pooler`, readable by the current user.";
 
 export class PoolerCluster {

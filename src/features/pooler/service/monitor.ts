@@ -2,6 +2,7 @@
 
 import type { ClusterConfig } from "../../../config/cluster_config.js";
 import { PGBOUNCER_SETTINGS } from "../../../config/pgbouncer_settings.js";
+import { withHint } from "../../../core/failure.js";
 import { errorMessage } from "../../../platform/errors.js";
 import { Periodic } from "../../../platform/periodic.js";
 import type { HostPort } from "../decide/node_view.js";
@@ -129,7 +130,7 @@ export class Monitor {
       !others.some(({ code, what }) => code === finding.code && what === finding.what);
     const [added, resolved] = [now.filter(missingIn(this.reported)), this.reported.filter(missingIn(now))];
     this.reported = now;
-    for (const { what, next } of added) log.warn(`${what}. Hint: ${next}`);
+    for (const { what, next } of added) log.warn(withHint(what, next, "open"));
     for (const { what } of resolved) log.info(`resolved: ${what}`);
     if (added.length + resolved.length > 0) changed(now);
   }

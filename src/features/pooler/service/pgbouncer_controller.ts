@@ -3,6 +3,7 @@
  * console connection fails, the whole sequence is repeated, because PgBouncer may have been restarted.
  */
 
+import { withHint } from "../../../core/failure.js";
 import { errorMessage } from "../../../platform/errors.js";
 import type { HostPort } from "../decide/node_view.js";
 import { Console, type ConsoleAddress, formatClients, SpareConsole, socketOf } from "./console.js";
@@ -307,7 +308,7 @@ export class PgBouncerController {
           : ["could not start bash", "install bash"];
     if (missing !== null)
       this.options.log.warn(
-        `${missing[0]}: clients will stay paused if this agent dies during a pause. Hint: ${missing[1]}.`,
+        withHint(`${missing[0]}: clients will stay paused if this agent dies during a pause`, missing[1]),
       );
   }
 
@@ -338,16 +339,21 @@ export class PgBouncerController {
     if (resumed) this.options.log.info("resumed client connections", "clients_resumed");
     else
       this.options.log.warn(
-        "could not resume PgBouncer: it began to shut down while paused. Hint: send PgBouncer a second SIGTERM, " +
-          "so that its clients reconnect.",
+        withHint(
+          "could not resume PgBouncer: it began to shut down while paused",
+          "send PgBouncer a second SIGTERM, so that its clients reconnect",
+        ),
       );
   }
 
   private suspendFailed(reason: string): void {
     if (/invalid command/.test(reason)) this.hasSuspend = false;
     this.options.log.warn(
-      `could not suspend PgBouncer for its first logins to the leader: ${reason}. After a failover, a client that ` +
-        "begins a transaction during these logins may be disconnected. Hint: retry after SQLSTATE 08P01.",
+      withHint(
+        `could not suspend PgBouncer for its first logins to the leader: ${reason}. After a failover, a client that ` +
+          "begins a transaction during these logins may be disconnected",
+        "retry after SQLSTATE 08P01",
+      ),
       "pgbouncer_suspend_failed",
     );
   }
@@ -368,8 +374,10 @@ export class PgBouncerController {
     const remaining = await killClientsOf(console, await staleServers(console, scope));
     if (remaining.length > 0)
       this.options.log.warn(
-        `client ${formatClients(remaining)} is still connected to the former leader. Hint: upgrade to PgBouncer ` +
-          "1.24 or later, which can disconnect such clients immediately.",
+        withHint(
+          `client ${formatClients(remaining)} is still connected to the former leader`,
+          "upgrade to PgBouncer 1.24 or later, which can disconnect such clients immediately",
+        ),
       );
   }
 
@@ -410,8 +418,10 @@ export class PgBouncerController {
     this.guard?.disarm();
     const clients = `all clients of database ${JSON.stringify(name)} to free its connections to a dead server`;
     this.options.log.warn(
-      `${refusal === null ? `disconnected ${clients}` : `could not disconnect ${clients}: ${refusal}`}. Hint: ` +
-        "upgrade to PgBouncer 1.24 or later, which can disconnect only the affected clients.",
+      withHint(
+        refusal === null ? `disconnected ${clients}` : `could not disconnect ${clients}: ${refusal}`,
+        "upgrade to PgBouncer 1.24 or later, which can disconnect only the affected clients",
+      ),
     );
   }
 
@@ -430,8 +440,10 @@ export class PgBouncerController {
     if (isExpected && this.down === null) this.options.log.info("waiting for PgBouncer to start");
     if (!isExpected && reason !== this.down?.reason)
       this.options.log.warn(
-        `could not control PgBouncer: ${reason}. Clients may not be redirected after a leader change. Hint: run ` +
-          "quorate pooler --check.",
+        withHint(
+          `could not control PgBouncer: ${reason}. Clients may not be redirected after a leader change`,
+          "run quorate pooler --check",
+        ),
       );
     this.down = { sinceMs: this.down?.sinceMs ?? performance.now(), reason };
     setTimeout(() => void this.reconcile(), RECONNECT_MS);

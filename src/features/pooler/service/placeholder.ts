@@ -2,8 +2,10 @@
  * The include file until the first leader is known. PgBouncer does not start without the file, and without a database
  * line it rejects clients even while it is paused.
  */
+
 import { existsSync, rmSync } from "node:fs";
 import { createServer, type Socket } from "node:net";
+import { withHint } from "../../../core/failure.js";
 import { errorMessage } from "../../../platform/errors.js";
 import type { HostPort } from "../decide/node_view.js";
 import { type ConsoleAddress, socketOf } from "./console.js";
@@ -62,7 +64,7 @@ export class Placeholder {
       );
     };
     this.writing = write().catch((error: unknown) =>
-      warn(`could not create ${file}: ${errorMessage(error)}. Hint: run quorate pooler --check.`),
+      warn(withHint(`could not create ${file}: ${errorMessage(error)}`, "run quorate pooler --check")),
     );
   }
 

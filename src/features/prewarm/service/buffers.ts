@@ -1,5 +1,7 @@
 /** Lists the pages in the primary's shared buffers. */
+
 import { randomUUID } from "node:crypto";
+import { Failure } from "../../../core/failure.js";
 import { hasCode } from "../../../platform/errors.js";
 import type { Session } from "../../../postgres/session/session.js";
 import { PART_LENGTH_MAX, PARTS_MAX, type PageList } from "../schema.js";
@@ -42,14 +44,20 @@ const linesOf = (buffers: string) => `
 export async function listBuffers(session: Queries): Promise<PageList> {
   await session.query("load '$libdir/pg_buffercache'").catch((cause: unknown) => {
     if (!hasCode(cause, UNDEFINED_FILE)) throw cause;
-    throw new Error("pg_buffercache is not installed. Hint: install PostgreSQL's contrib package", { cause });
+    throw new Failure("BUFFER_LIST_FAILED", "pg_buffercache is not installed", {
+      hint: "install PostgreSQL's contrib package",
+      layout: "open",
+      cause,
+    });
   });
   const [trigger] = await session.query<{ evtname: string; of_migration: boolean }>(ACTIVE_TRIGGERS);
   // A migration needs ALWAYS to capture every schema change.
   if (trigger?.of_migration) throw new Error("database postgres is being migrated. Prewarming resumes afterwards");
   if (trigger !== undefined)
-    throw new Error(
-      `event trigger ${JSON.stringify(trigger.evtname)} would run as a superuser. Hint: enable it without ALWAYS or REPLICA`,
+    throw new Failure(
+      "BUFFER_LIST_FAILED",
+      `event trigger ${JSON.stringify(trigger.evtname)} would run as a superuser`,
+      { hint: "enable it without ALWAYS or REPLICA", layout: "open" },
     );
   await session.query(`begin; ${CREATE_FUNCTION}`);
   const list = await encodeBuffers(session, BUFFERS);

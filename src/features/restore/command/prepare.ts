@@ -7,6 +7,7 @@ import { NO_RESPONSE } from "../../../admin_client/sidecars/json_request.js";
 import { requestOrigin } from "../../../admin_client/sidecars/requests.js";
 import { announceWait, followJob } from "../../../admin_client/waiting.js";
 import type { NodeConfig } from "../../../config/cluster_config.js";
+import { withHint } from "../../../core/failure.js";
 import type { RestoreJson } from "../../../json_output/restore.js";
 import { describeTarget, type RestorePlan, type RestoreRequest } from "../../../json_output/restored_copy.js";
 import { formatMegabytes } from "../../../platform/format.js";
@@ -72,11 +73,9 @@ export async function prepareCopies(
     started.map(({ node, first }) => (dryRun ? first : follow({ context, cluster, plan, signal }, node, first))),
   );
   if (signal.aborted)
-    throw new CommandFailed(
-      EXIT.interrupted,
-      "interrupted",
-      "interrupted: the restore continues. Hint: repeat the command to follow it, or run quorate restore --discard.",
-    );
+    throw new CommandFailed(EXIT.interrupted, "interrupted", "interrupted: the restore continues", {
+      hint: "repeat the command to follow it, or run quorate restore --discard",
+    });
   const json = outcome(plan, copies, options);
   const repo = json.error?.code === "target_not_found" ? plan.fallback_repo : undefined;
   if (repo === undefined) return json;
@@ -170,6 +169,6 @@ function differingPositions(plan: RestorePlan, copies: readonly NodeCopy[]): Res
   const list = ends.map(({ node, at }) => `${node} at ${at}`).join(", ");
   return {
     code: "copies_differ",
-    message: `the restored copies end at different positions: ${list}. Hint: repeat the command.`,
+    message: withHint(`the restored copies end at different positions: ${list}`, "repeat the command"),
   };
 }

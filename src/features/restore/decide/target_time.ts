@@ -100,8 +100,9 @@ export function parseTime(text: string): string {
     throw new CommandFailed(
       EXIT.usage,
       "invalid_argument",
-      `invalid recovery target ${JSON.stringify(text)}: expected a time such as "2026-03-01 14:05:09+01", an LSN or ` +
-        "latest. Hint: specify a restore point with --to-name, and a transaction with --to-xid.",
+      `invalid recovery target ${JSON.stringify(text)}: expected a time such as "2026-03-01 14:05:09+01", an LSN ` +
+        "or latest",
+      { hint: "specify a restore point with --to-name, and a transaction with --to-xid" },
     );
   const offsets = offsetsOf(zone, ms);
   const [offsetMs, ...others] = offsets ?? [];
@@ -110,8 +111,8 @@ export function parseTime(text: string): string {
   throw new CommandFailed(
     EXIT.usage,
     "time_zone_missing",
-    `the recovery target ${JSON.stringify(text)} ${zoneFault(zone, offsets)}. Hint: use Z for UTC, or an offset such ` +
-      "as +01 or -05:30.",
+    `the recovery target ${JSON.stringify(text)} ${zoneFault(zone, offsets)}`,
+    { hint: "use Z for UTC, or an offset such as +01 or -05:30" },
   );
 }
 

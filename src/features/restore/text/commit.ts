@@ -1,6 +1,7 @@
 /** The output of `quorate restore --commit`, `--undo` and `--remove-previous`. */
 
 import { formatRefusal } from "../../../admin_client/refusal.js";
+import { withHint } from "../../../core/failure.js";
 import { formatBytes, formatSeconds } from "../../../platform/format.js";
 import type { CommitPlan } from "../decide.js";
 import type { RemovePreviousJson, RestoreCommitJson } from "../schema.js";
@@ -40,11 +41,14 @@ export function describeOutcome(json: RestoreCommitJson): string {
   const what = json.action === "undo" ? "undo the restore" : "commit the restore";
   if (refusal !== null) return formatRefusal(refusal);
   if (!ok && changed === false)
-    return `could not ${what}: ${reason?.replace(/\.$/, "")}. The cluster keeps its data. Hint: check quorate status and quorate restore --status.`;
+    return withHint(
+      `could not ${what}: ${reason?.replace(/\.$/, "")}. The cluster keeps its data`,
+      "check quorate status and quorate restore --status",
+    );
   if (!ok)
-    return (
-      `could not determine whether the data was replaced: ${reason}. Neither state is lost. Hint: once quorate status ` +
-      "shows a leader, quorate history lists the restore if it took effect."
+    return withHint(
+      `could not determine whether the data was replaced: ${reason}. Neither state is lost`,
+      "once quorate status shows a leader, quorate history lists the restore if it took effect",
     );
   if (restore === null) return "dry run: nothing was changed";
   const { disabled_subscriptions: disabled, previous } = restore;

@@ -53,8 +53,8 @@ async function begin(context: CliContext, options: CommonOptions & Partial<Chang
     throw new CommandFailed(
       EXIT.usage,
       "conflicting_arguments",
-      "--restart cannot be used together with --confirm-within, because the automatic rollback restarts no node. " +
-        "Hint: add --restart to quorate config confirm.",
+      "--restart cannot be used together with --confirm-within, because the automatic rollback restarts no node",
+      { hint: "add --restart to quorate config confirm" },
     );
   const { config, tls } = await openCluster(context, options);
   const outcome = emptyOutcome(options.dryRun === true);

@@ -44,5 +44,5 @@ function refuseConfigurationKey(name: string): void {
 }
 
 function invalid(what: string, hint: string): CommandFailed {
-  return new CommandFailed(EXIT.usage, "invalid_argument", `${what}. Hint: ${hint}.`);
+  return new CommandFailed(EXIT.usage, "invalid_argument", what, { hint });
 }

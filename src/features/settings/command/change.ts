@@ -1,6 +1,7 @@
 /** Changes the cluster-wide settings: validates a document, has it confirmed, stores it and waits for the nodes. */
 
 import { checkSize } from "../../../config/cluster_settings.js";
+import { withHint } from "../../../core/failure.js";
 import type { SettingsDocument, SettingsVersion } from "../../../core/messages/cluster_settings.js";
 import type { SettingsChangeJson } from "../../../json_output/settings.js";
 import { diffDocuments, isSameDocument, mergeDocuments } from "../decide.js";
@@ -137,7 +138,7 @@ async function keepIfCurrent(change: Change): Promise<"done" | "outdated"> {
   if (result.kind === "refused") {
     if (result.code === "settings_conflict") return "outdated";
     if (result.code !== "settings_invalid") throw leaderRefusal(result);
-    session.warn(`${result.nodes.join(", ")} would now reject the current settings. Hint: run quorate status.`);
+    session.warn(withHint(`${result.nodes.join(", ")} would now reject the current settings`, "run quorate status"));
   }
   // A version that is about to be rolled back must not pass for the requested state.
   if (base.stored?.confirmBy != null && options.confirmWithinMs === null)

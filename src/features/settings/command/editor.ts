@@ -60,8 +60,12 @@ async function createDraft(parent: string, text: string): Promise<string> {
     await writeFile(file, text, { mode: 0o600 });
     return file;
   } catch (error) {
-    const message = `could not create a temporary file: ${(error as Error).message}. Hint: set TMPDIR.`;
-    throw new CommandFailed(EXIT.failed, "editor_failed", message);
+    throw new CommandFailed(
+      EXIT.failed,
+      "editor_failed",
+      `could not create a temporary file: ${(error as Error).message}`,
+      { hint: "set TMPDIR" },
+    );
   }
 }
 
@@ -74,7 +78,7 @@ async function runEditor(editor: string, file: string): Promise<void> {
   throw new CommandFailed(
     EXIT.failed,
     "editor_failed",
-    `editor "${editor}" ended with ${failure}; nothing was changed. Hint: check VISUAL and ` +
-      "EDITOR, or use quorate config set or quorate config apply.",
+    `editor "${editor}" ended with ${failure}; nothing was changed`,
+    { hint: "check VISUAL and EDITOR, or use quorate config set or quorate config apply" },
   );
 }

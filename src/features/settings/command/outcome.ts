@@ -1,6 +1,7 @@
 /** Collects the result of a command that changes the cluster-wide settings. */
 
 import { CommandFailed, EXIT, type ExitCode } from "../../../admin_client/errors.js";
+import { withHint } from "../../../core/failure.js";
 import type { SettingsDocument, SettingsValidation } from "../../../core/messages/cluster_settings.js";
 import type { SettingsChangeJson } from "../../../json_output/settings.js";
 import { retainedSettings, unusedSettings } from "../decide/running_values.js";
@@ -57,7 +58,7 @@ export async function runToOutcome(
 }
 
 function describeInterruption({ changed, version }: SettingsChangeJson): string {
-  if (changed === null) return "the leader may still complete the request. Hint: run quorate config history.";
+  if (changed === null) return withHint("the leader may still complete the request", "run quorate config history");
   return changed ? `version ${version} is stored, and the nodes apply it by themselves` : "nothing was changed";
 }
 
@@ -95,8 +96,12 @@ export async function requireApplied(
     problems.push(...differing.flatMap((node) => unusedSettings(node, document).map((text) => `; ${text}`)));
     const cause =
       outcome.not_applied.length === 0 ? "no data node responds" : `not applied on ${outcome.not_applied.join(", ")}`;
-    const message = `version ${version} is stored, but ${cause}${problems.join("")}. Hint: run quorate status.`;
-    throw new CommandFailed(EXIT.failed, "settings_not_applied", message);
+    throw new CommandFailed(
+      EXIT.failed,
+      "settings_not_applied",
+      `version ${version} is stored, but ${cause}${problems.join("")}`,
+      { hint: "run quorate status" },
+    );
   }
   const expected = outcome.validations.filter(({ needs_restart }) => needs_restart.length > 0).map(({ node }) => node);
   outcome.pending_restart = await pendingRestarts(session, expected);

@@ -1,6 +1,7 @@
 /** The rules of `quorate config tune`: docs/operations/parameters.md#tuning-for-the-hosts */
 
 import { formatKilobytes } from "../../../config/units.js";
+import { hintLine, withHint } from "../../../core/failure.js";
 import { lookUp } from "../../../core/lookup.js";
 import type { SettingsHistoryJson, TuningJson } from "../../../json_output/settings.js";
 import { formatMegabytes, MB, parameterBytes } from "../../../platform/format.js";
@@ -123,8 +124,10 @@ export function proposeSettings(facts: Facts): { settings: TuningJson["settings"
   proposeWalSize(propose, facts);
   for (const { node, memoryBytes } of facts.nodes.filter((each) => each.memoryBytes - RESERVED_BYTES < 0.9 * memory))
     warnings.push(
-      `${node} may not lead, but gets the same settings with only ${formatMegabytes(memoryBytes)} of memory. ` +
-        `Hint: first set lower values under nodes.${node}.postgres.settings.`,
+      withHint(
+        `${node} may not lead, but gets the same settings with only ${formatMegabytes(memoryBytes)} of memory`,
+        `first set lower values under nodes.${node}.postgres.settings`,
+      ),
     );
   return { settings: Object.keys(DEFAULTS).flatMap((name) => rows.get(name) ?? []), warnings };
 }
@@ -137,9 +140,11 @@ function proposeMemory(propose: Propose, given: Record<"memory" | "shm" | "worke
   const chosen = propose("shared_buffers", fitting, afterSidecar);
   // A kept value that cannot work must be lowered, so nothing is derived from it.
   const bufferBytes = chosen < memory ? chosen : fitting;
-  const oversized =
-    `shared_buffers keeps your value of ${textOf("shared_buffers", chosen)}, but only ${formatMegabytes(memory)} of ` +
-    `memory are available. Hint: lower it to ${textOf("shared_buffers", fitting)} where you have set it.`;
+  const oversized = withHint(
+    `shared_buffers keeps your value of ${textOf("shared_buffers", chosen)}, but only ${formatMegabytes(memory)} ` +
+      "of memory are available",
+    `lower it to ${textOf("shared_buffers", fitting)} where you have set it`,
+  );
   const cache = memoryBudget({ totalBytes: memory, availableBytes: memory, limitBytes: 0, bufferBytes });
   propose("effective_cache_size", rounded(bufferBytes + cache), "shared_buffers and 2/3 of the rest");
   // A parallel VACUUM keeps maintenance_work_mem in /dev/shm, and a parallel hash join twice work_mem per process.
@@ -151,7 +156,7 @@ function proposeMemory(propose: Propose, given: Record<"memory" | "shm" | "worke
   const perSort = Math.min((memory - bufferBytes) / 2 / (2 * (sessions + workers)), 256 * MB);
   const reason = `1/2 of the rest for ${sessions} connections with 2 sorts, 1MB to 256MB`;
   within("work_mem", perSort, Math.max(4 * MB, shm / 4 / (workers + 1)), reason);
-  const hint = "Hint: lower max_connections and use a pooler, or add memory.";
+  const hint = hintLine("lower max_connections and use a pooler, or add memory.");
   return [
     ...(chosen < memory ? [] : [oversized]),
     ...(perSort < MB ? [`${sessions} active connections can exhaust the memory. ${hint}`] : []),
@@ -165,10 +170,12 @@ function hugePageWarnings({ nodes }: Facts, buffers: TuningJson["settings"][numb
   return nodes
     .filter(({ hugePoolBytes = 0 }) => hugePoolBytes > 0 && hugePoolBytes < neededBytes)
     .filter(({ settings }) => settings.huge_pages?.value !== "off")
-    .map(
-      ({ node, hugePoolBytes = 0 }) =>
+    .map(({ node, hugePoolBytes = 0 }) =>
+      withHint(
         `the ${formatMegabytes(hugePoolBytes)} of huge pages on ${node} are too few for shared_buffers of ` +
-        `${buffers.proposed}. Hint: raise vm.nr_hugepages before the restart.`,
+          `${buffers.proposed}`,
+        "raise vm.nr_hugepages before the restart",
+      ),
     );
 }
 

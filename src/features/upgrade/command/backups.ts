@@ -46,6 +46,7 @@ export async function awaitFirstBackup(context: AdminContext, cluster: Cluster, 
   throw new CommandFailed(
     signal.aborted ? EXIT.interrupted : EXIT.failed,
     signal.aborted ? "interrupted" : "backup_failed",
-    `the cluster is upgraded, but has no backup of the new version yet${detail}. Hint: check quorate status.`,
+    `the cluster is upgraded, but has no backup of the new version yet${detail}`,
+    { hint: "check quorate status" },
   );
 }

@@ -1,5 +1,6 @@
 /** One node's copy of the newest decided version: fetches it from other members, caches it and applies it. */
 
+import { withHint } from "../../../core/failure.js";
 import { lookUp } from "../../../core/lookup.js";
 import type { SettingsStamp, SettingsStatus, SettingsVersion } from "../../../core/messages/cluster_settings.js";
 import type { Problem } from "../../../core/messages/postgres_facts.js";
@@ -77,9 +78,11 @@ export class Replica {
     this.ports.log({
       level: "warn",
       mark: "settings_superseded",
-      text:
-        `version ${before.version} of the cluster-wide settings was lost in a forced promotion or a restore, and is ` +
-        `replaced by version ${entry.version}. Hint: check with quorate config show that no revoked hba line is back.`,
+      text: withHint(
+        `version ${before.version} of the cluster-wide settings was lost in a forced promotion or a restore, and ` +
+          `is replaced by version ${entry.version}`,
+        "check with quorate config show that no revoked hba line is back",
+      ),
       data: { version: entry.version, lost: before.version },
     });
   }

@@ -1,6 +1,7 @@
 /** Runs a configured command when the state of this node changes. Nothing waits for the command. */
 
 import { type FileHandle, open, readFile } from "node:fs/promises";
+import { withHint } from "../../../core/failure.js";
 import type { Problem } from "../../../core/messages/postgres_facts.js";
 import { Mutex } from "../../../platform/mutex.js";
 import { Periodic } from "../../../platform/periodic.js";
@@ -134,7 +135,10 @@ export class Callback {
     log.warn(
       // `quorate support-bundle` omits the message of this event: the command and its output may contain secrets.
       { mark: "callback_failed", event, role },
-      `${text}${failure.output ? `: ${failure.output}` : ""}. Hint: run it manually: ${command} ${event} ${role} ...`,
+      withHint(
+        `${text}${failure.output ? `: ${failure.output}` : ""}`,
+        `run it manually: ${command} ${event} ${role} ..`,
+      ),
     );
     if (isOutdated || this.isDetached) return;
     const next = `see its output in ${outputFile}, correct the command, and run quorate reload ${node} to repeat it`;

@@ -54,15 +54,15 @@ export async function dropPrivileges(
     throw new Failure(
       "start_refused",
       `could not create directory ${data_dir}: user ${user.name} has no permission, and root does not create ` +
-        `directories where that user could move them. Hint: run install -d -o ${shellQuote(user.name)} ` +
-        `${shellQuote(data_dir)}`,
+        "directories where that user could move them",
+      { hint: `run install -d -o ${shellQuote(user.name)} ${shellQuote(data_dir)}`, layout: "open" },
     );
   const inaccessible = await findInaccessibleDirectory(user, data_dir);
   if (inaccessible !== null)
     throw new Failure(
       "start_refused",
-      `could not access data_dir: user ${user.name} has no search permission on ${inaccessible}. Hint: grant execute ` +
-        "(x) permission on that directory, or choose another data_dir.",
+      `could not access data_dir: user ${user.name} has no search permission on ${inaccessible}`,
+      { hint: "grant execute (x) permission on that directory, or choose another data_dir" },
     );
   const programs = node.witness ? null : await findNodeBinaries(node, user);
   const record = recordPath === null ? null : await openRecord(recordPath, user);
@@ -106,8 +106,8 @@ async function openRecord(path: string, user: OsUser): Promise<FileHandle | null
   if (!isProtectedFrom(path, { uid: user.uid, groups }))
     throw new Failure(
       "start_refused",
-      `--record: could not open ${path} for writing as user ${user.name}, which the sidecar runs as. Hint: ` +
-        "remove the file or specify another one.",
+      `--record: could not open ${path} for writing as user ${user.name}, which the sidecar runs as`,
+      { hint: "remove the file or specify another one" },
     );
   return open(path, O_RDWR | O_APPEND | O_CREAT | O_NOFOLLOW, 0o600);
 }

@@ -4,6 +4,7 @@
  * state.ts has its states.
  */
 
+import { withHint } from "../../../core/failure.js";
 import type { FailsafeProof } from "../../../core/messages/failsafe.js";
 import { errorMessage } from "../../../platform/errors.js";
 import { Periodic } from "../../../platform/periodic.js";
@@ -204,9 +205,12 @@ export class Failsafe {
     // The next sidecar has taken over.
     if (this.last.watchdog === null || !isRunning(this.last.watchdog)) return;
     this.reported.loggedMs = nowMs;
-    const text =
+    const text = withHint(
       `the ${this.last.isPrimary ? "primary" : "standby"} has been running without its sidecar for ` +
-      `${Math.round(silentMs / 1000)} s. Hint: start the sidecar, or stop PostgreSQL with: kill ${process.pid}`;
+        `${Math.round(silentMs / 1000)} s`,
+      `start the sidecar, or stop PostgreSQL with: kill ${process.pid}`,
+      "open",
+    );
     this.ports.log("warn", text, "unsupervised");
   }
 

@@ -12,6 +12,7 @@ import { postgresExitTimeoutMs } from "../../../../admin_client/node/postgres_ex
 import { applyDelayOf } from "../../../../config/apply_delay.js";
 import { membersOf, postgresDirOf } from "../../../../config/cluster_config.js";
 import { effectivePostgres } from "../../../../config/cluster_settings.js";
+import { Failure, withHint } from "../../../../core/failure.js";
 import {
   checkLastLeader,
   checkRunningLeader,
@@ -99,8 +100,11 @@ export async function leaveCluster(request: LeaveRequest): Promise<LeaveOutcome>
       );
     for (const { repo } of await suspendedRepositories(stateDir, backup))
       request.warn(
-        `warning: repo${repo} was down when this node last archived WAL, and may have a gap. Without a sidecar, ` +
-          "archiving fails until both repositories accept WAL. Hint: check it, and take a full backup with pgBackRest.",
+        withHint(
+          `warning: repo${repo} was down when this node last archived WAL, and may have a gap. Without a sidecar, ` +
+            "archiving fails until both repositories accept WAL",
+          "check it, and take a full backup with pgBackRest",
+        ),
       );
     const node = { ...request.node, postgres: effectivePostgres(request.node, version?.document ?? null) };
     return await convertToStandalone({ ...request, node }, rootOwnedFiles);
@@ -321,8 +325,9 @@ async function readState({ config, node }: LeaveRequest, directory: string, data
     throw new Error(read.kind === "refused" ? read.refusal.message : `state file ${file.path} no longer exists`);
   const { systemIdentifier } = await readControlData(dataDir);
   if (read.value.systemIdentifier === String(systemIdentifier) && read.value.hadData) return read.value;
-  throw new Error(
-    `state file of ${node.id} does not match the data in ${dataDir}: no sidecar has managed that PostgreSQL instance. ` +
-      "Hint: check data_dir in the configuration, and that the correct disk is mounted.",
+  throw new Failure(
+    "LEAVE_CLUSTER_FAILED",
+    `state file of ${node.id} does not match the data in ${dataDir}: no sidecar has managed that PostgreSQL instance`,
+    { hint: "check data_dir in the configuration, and that the correct disk is mounted" },
   );
 }

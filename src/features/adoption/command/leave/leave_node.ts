@@ -29,8 +29,8 @@ export async function leaveNode({ context, config, node, options, leave }: Leave
     throw new CommandFailed(
       EXIT.refused,
       "node_is_witness",
-      `cannot convert ${node.id} to a standalone server: a witness has no data; nothing was changed. Hint: stop ` +
-        "its sidecar after the other nodes have left.",
+      `cannot convert ${node.id} to a standalone server: a witness has no data; nothing was changed`,
+      { hint: "stop its sidecar after the other nodes have left" },
     );
   const tls = await requireClientTls(context, config, node.id);
   const others = (
@@ -50,11 +50,9 @@ export async function leaveNode({ context, config, node, options, leave }: Leave
   const warn = stderrLines(context);
   const notify: LeaveRequest["notify"] = (notice) => notifyPeers({ config, tls }, notice, warn);
   const outcome = await leave({ config, node, as, dryRun, notify, warn }).catch((error: Error) => {
-    throw new CommandFailed(
-      EXIT.failed,
-      errorCodeOf(error, "leave_failed"),
-      `${error.message}. Hint: fix the error and run the command again.`,
-    );
+    throw new CommandFailed(EXIT.failed, errorCodeOf(error, "leave_failed"), error.message, {
+      hint: "fix the error and run the command again",
+    });
   });
   return { ...common, ...outcomeToJson(outcome), took_ms: Math.round(performance.now() - startedMs) };
 }

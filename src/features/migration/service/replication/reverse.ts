@@ -2,6 +2,7 @@
  * Reverse replication: after a cutover, the cluster that stopped serving subscribes, so that a rollback loses nothing.
  */
 
+import { withHint } from "../../../../core/failure.js";
 import { connectionErrorMessage } from "../../../../platform/errors.js";
 import type { CutoverRequest, Endpoint } from "../../schema.js";
 import { MigrationRefused } from "../error.js";
@@ -28,7 +29,7 @@ export async function startReverseReplication(
     return await reverse(request, databases, turn);
   } catch (error) {
     const reason = error instanceof MigrationRefused ? error.reason : connectionErrorMessage(error);
-    return `${reason}. Hint: fix the cause, then run ${howToFinish(request.from, { turn })}`;
+    return withHint(reason, `fix the cause, then run ${howToFinish(request.from, { turn })}`, "open");
   }
 }
 

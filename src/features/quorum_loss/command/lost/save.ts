@@ -12,7 +12,7 @@ import { askSidecar, type Response, readLines } from "./requests.js";
 const NOTIFY_MS = 10_000;
 const NOTIFY_POLL_MS = 200;
 const UNSAVED_HINT =
-  "Hint: if the error cannot be fixed, name this node and add --allow-unsaved. Its lost commits then remain only in its old data.";
+  "if the error cannot be fixed, name this node and add --allow-unsaved. Its lost commits then remain only in its old data";
 
 export type OnProgress = (line: string) => void;
 export type Removals = Response<"removals"> & { readonly leader: string };
@@ -27,7 +27,8 @@ export async function fetchRemovals(cluster: Cluster): Promise<Removals> {
     throw new CommandFailed(
       EXIT.unreachable,
       "no_leader",
-      "no leader responded, and its timeline history is needed to find the branch point. Hint: run quorate status.",
+      "no leader responded, and its timeline history is needed to find the branch point",
+      { hint: "run quorate status" },
     );
   const known = await askSidecar(cluster, leader, { kind: "removals" }, ["removals"]);
   const removals = [...known.removals];
@@ -123,7 +124,8 @@ export async function saveLostCommits(
   };
   const omit = (error: unknown): readonly SavedLoss[] => {
     if (!(error instanceof CommandFailed) || error.exitCode !== EXIT.refused) throw error;
-    if (!allowsUnsaved) throw new CommandFailed(error.exitCode, error.code, `${error.message}\n${UNSAVED_HINT}`);
+    if (!allowsUnsaved)
+      throw new CommandFailed(error.exitCode, error.code, error.message, { hint: UNSAVED_HINT, layout: "own_line" });
     onProgress(`continuing without all lost commits saved: ${error.message}`);
     return [];
   };

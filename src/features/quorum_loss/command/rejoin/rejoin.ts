@@ -66,8 +66,8 @@ function oldDataKept(ids: readonly string[]): CommandFailed {
   return new CommandFailed(
     EXIT.failed,
     "loss_not_saved",
-    `did not delete the old data of ${ids.join(" and ")}, which may hold the only copy of commits that were not ` +
-      "saved. Hint: run quorate lost-commits and copy what is needed. Repeating this command then deletes the old data.",
+    `did not delete the old data of ${ids.join(" and ")}, which may hold the only copy of commits that were not saved`,
+    { hint: "run quorate lost-commits and copy what is needed. Repeating this command then deletes the old data" },
   );
 }
 
@@ -76,7 +76,7 @@ function summarize({ id }: NodeConfig, { old_data }: RejoinStateJson, steps: rea
 }
 
 function failure(what: string, reason: string): CommandFailed {
-  return new CommandFailed(EXIT.failed, "rejoin_incomplete", `could not ${what}: ${reason}. Hint: ${RESUME_HINT}.`);
+  return new CommandFailed(EXIT.failed, "rejoin_incomplete", `could not ${what}: ${reason}`, { hint: RESUME_HINT });
 }
 
 /** Gives the node a new incarnation and discards its old data, as far as the plan requires. */

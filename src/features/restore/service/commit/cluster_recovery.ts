@@ -130,7 +130,8 @@ export class ClusterRecovery {
     const { newest } = await readNewestSettings(session, term);
     const inTable = newest && storedVersionOf(newest);
     const { recovered, version, fitted } = await withReports(this.recover(restore.isForeign, inTable, restore.signal));
-    if (recovered.kind === "refused") throw new Error(`${recovered.reason}. Hint: ${recovered.nextStep}`);
+    if (recovered.kind === "refused")
+      throw new Failure("CLUSTER_RECOVERY_FAILED", recovered.reason, { hint: recovered.nextStep, layout: "open" });
     for (const { code, text } of recovered.notes) log.logger.info({ mark: "restore_note", code }, text);
     // The settings of an earlier, abandoned attempt must be superseded.
     const fromFile = settings.decided && { ...documentOf(config).document, hba: null, ident: null };

@@ -1,5 +1,6 @@
 /** Checks a running restored copy for databases and tables that cannot be read. */
 
+import { withHint } from "../../../../core/failure.js";
 import type { RestoreWarning } from "../../../../json_output/restored_copy.js";
 import { errorMessage } from "../../../../platform/errors.js";
 import type { PrivateServer } from "../../../../postgres/private_server/private_server.js";
@@ -38,15 +39,20 @@ export async function inspectCopy(server: PrivateServer, unlockedBefore?: string
   };
   const locked: string[] = [];
   for (const { name, is_invalid, has_locks } of await query<DatabaseRow>("postgres", DATABASES).catch(unreadable)) {
-    const message = `database ${name} is unusable, because DROP DATABASE began before the target. Hint: to recover it, choose a time before that statement.`;
+    const message = withHint(
+      `database ${name} is unusable, because DROP DATABASE began before the target`,
+      "to recover it, choose a time before that statement",
+    );
     if (is_invalid) warnings.push({ code: "database_invalid", message });
     else if (has_locks) locked.push(...(await query(name, LOCKED).catch(unreadable)).map((row) => row.name));
   }
   if (locked.length === 0) return warnings;
   const names = locked.slice(0, NAMES_MAX).join(", ") + (locked.length > NAMES_MAX ? " and others" : "");
   const target = unlockedBefore === undefined ? "an earlier target" : `--to-lsn ${unlockedBefore} --before`;
-  const message =
+  const message = withHint(
     `queries on ${names} block in the copy, because a transaction that is open at the target holds an exclusive ` +
-    `lock. --commit releases it. Hint: to read the copy, use ${target}, which also leaves out the commits since the lock.`;
+      "lock. --commit releases it",
+    `to read the copy, use ${target}, which also leaves out the commits since the lock`,
+  );
   return [...warnings, { code: "tables_locked", message }];
 }

@@ -1,7 +1,7 @@
 /** Checks a recovery target against the repository, and chooses the history and the base backup. */
 
 import { randomBytes } from "node:crypto";
-import { Failure, hasPublicCode } from "../../../../core/failure.js";
+import { Failure, hasPublicCode, withHint } from "../../../../core/failure.js";
 import type { RestoreRecord } from "../../../../core/status/leaderships.js";
 import type { History } from "../../../../core/wal/history.js";
 import { formatLsn, type Lsn, parseLsn } from "../../../../core/wal/lsn.js";
@@ -124,16 +124,19 @@ function checkUpgraded({ upgradedTo }: RepositoryContents, { leader, request }: 
   const hint = `for those commits, restore on empty nodes with PostgreSQL ${upgradedTo}`;
   if (leader !== null && request.target.kind === "latest")
     throw new Failure("major_version_mismatch", `could not restore to the end of the WAL: ${reason}`, { hint });
-  return [{ code: "ends_at_upgrade", message: `${reason}. Hint: ${hint}` }];
+  return [{ code: "ends_at_upgrade", message: withHint(reason, hint, "open") }];
 }
 
 /** A second attempt with a later time would otherwise return the same data as the first, without any sign of why. */
 function discardedCommitsWarning(restores: readonly RestoreRecord[], targetMs: number): RestorePlan["warnings"] {
   const later = restores.find(({ at, previous }) => previous !== null && targetMs < Date.parse(at));
   if (later?.previous == null) return [];
-  const message =
+  const message = withHint(
     `the copy has none of the commits that the ${later.kind} at ${later.at} discarded, even if they precede the ` +
-    `target. Hint: to include them, add --timeline ${later.previous.timeline}`;
+      "target",
+    `to include them, add --timeline ${later.previous.timeline}`,
+    "open",
+  );
   return [{ code: "target_before_restore", message }];
 }
 

@@ -1,6 +1,6 @@
 /** A node's restored copy: its preparation, its read-only server and its removal. A node has at most one. */
 
-import { errorCodeOf, Failure } from "../../../../core/failure.js";
+import { errorCodeOf, Failure, withHint } from "../../../../core/failure.js";
 import type { History } from "../../../../core/wal/history.js";
 import type { Position } from "../../../../core/wal/position.js";
 import {
@@ -232,7 +232,10 @@ export class RestoredCopy {
     if (marker?.reached == null || (await this.store.isIntact())) return;
     const dir = copyDirOf(this.options.dataDir, marker);
     if (!(await exists(dir))) return this.store.remove();
-    const message = `the restored copy in ${dir} has been promoted or changed. Hint: discard it, or restore again.`;
+    const message = withHint(
+      `the restored copy in ${dir} has been promoted or changed`,
+      "discard it, or restore again",
+    );
     const error = { code: "restored_copy_changed", message };
     this.preparation = { plan: marker.plan, progress: new Progress(), job: null, error };
   }
