@@ -46,27 +46,64 @@ export function updateSenderState(
   return before !== undefined && sameFields(before, now) ? before : now;
 }
 
-/** The followers from which the synchronous standbys are now chosen. */
+/**
+ * How the followers relate to the current selection, `leading.counted`.
+ *
+ * Example: the setting is inexact, and a, b and c are selected. If b stalls and commits can continue with a and c, that
+ * is `reduced`; if they would also need d, it is `insufficient`. Once b has been dropped the selection is `intact`, and
+ * b is among `steady` again after it has kept up for `detect`.
+ */
+type Selection =
+  /** The setting does not depend on the selection: it is exact, or none satisfies the rulesets. */
+  | { readonly kind: "irrelevant" }
+  /** Too few followers respond, so commits wait under any setting. */
+  | { readonly kind: "no_quorum" }
+  /** The term is not established, or nothing has been selected yet. */
+  | { readonly kind: "initial"; readonly responsive: readonly NodeId[] }
+  /** The selected followers that still respond are no quorum, so commits need the others at once. */
+  | { readonly kind: "insufficient"; readonly responsive: readonly NodeId[] }
+  /** A selected follower has failed, but the rest are a quorum. `steady` has them, and others that have kept up. */
+  | { readonly kind: "reduced"; readonly steady: readonly NodeId[] }
+  /** All selected followers respond. */
+  | { readonly kind: "intact"; readonly steady: readonly NodeId[] };
+
+/** The followers from which the synchronous standbys are now chosen. Returns the same array if they are unchanged. */
 export function countedFollowers(ctx: StepContext, leading: Leading, senders: Leading["senders"]): Leading["counted"] {
+  const { counted } = leading;
+  const select = (ids: readonly NodeId[]) => (counted !== null && sameItems(ids, counted) ? counted : ids);
+  const selection = assessSelection(ctx, leading, senders);
+  switch (selection.kind) {
+    case "irrelevant":
+    case "no_quorum":
+      return counted;
+    case "initial":
+    case "insufficient":
+      return select(selection.responsive);
+    case "reduced":
+      return select(selection.steady);
+    case "intact": {
+      const next = select(selection.steady);
+      return next !== counted && relaxesSetting(ctx, leading, next) ? next : counted;
+    }
+  }
+}
+
+function assessSelection(ctx: StepContext, leading: Leading, senders: Leading["senders"]): Selection {
   const { counted, effectiveRulesets, liveIncarnations } = leading;
   const best = enforcementFor(effectiveRulesets, ctx.self, liveIncarnations);
-  if (!best.ok || best.rule.exact) return counted;
+  if (!best.ok || best.rule.exact) return { kind: "irrelevant" };
   const responsive = Object.entries(senders)
     .filter(([, sender]) => !isSlow(ctx, sender))
     .map(([id]) => id)
     .sort();
   const isQuorum = (ids: readonly NodeId[]) =>
     satisfiedAll(withLiveIncarnations(effectiveRulesets, liveIncarnations), ctx.self, new Set([ctx.self, ...ids]));
-  // With too few followers, commits wait under any setting.
-  if (!isQuorum(responsive)) return counted;
-  const staying = responsive.filter((id) => counted?.includes(id));
-  const mayWait = leading.stage === "established" && counted !== null && isQuorum(staying);
-  const next = mayWait
-    ? responsive.filter((id) => staying.includes(id) || isSteady(ctx, leading, lookUp(senders, id)))
-    : responsive;
-  if (counted === null) return next;
-  const isNoneGone = mayWait && staying.length === counted.length;
-  return sameItems(next, counted) || (isNoneGone && !relaxesSetting(ctx, leading, next)) ? counted : next;
+  if (!isQuorum(responsive)) return { kind: "no_quorum" };
+  if (leading.stage !== "established" || counted === null) return { kind: "initial", responsive };
+  const staying = responsive.filter((id) => counted.includes(id));
+  if (!isQuorum(staying)) return { kind: "insufficient", responsive };
+  const steady = responsive.filter((id) => staying.includes(id) || isSteady(ctx, leading, lookUp(senders, id)));
+  return { kind: staying.length === counted.length ? "intact" : "reduced", steady };
 }
 
 function relaxesSetting(
