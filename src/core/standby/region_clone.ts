@@ -121,19 +121,31 @@ export function waitsForRegion(ctx: StepContext, following: Leader): boolean {
   const { term } = following;
   const region = remoteRegion(ctx, following);
   if (region === null || region.failures > 0) return false;
-  const copying = region.nodes.find((status) => isCopying(status, term));
-  const awaited = copying ?? region.nodes.find((status) => status.node < ctx.self && mayBeginClone(status, term));
-  if (awaited === undefined || isNeeded(ctx, following, region, awaited)) return false;
+  const awaited = findAwaited(ctx, region.nodes, term);
+  if (awaited === null || isNeeded(ctx, following, region, awaited.status)) return false;
   const { peerDiscoveryMs, bootstrapMs } = ctx.config.timings;
-  const progressMs = trackProgress(ctx, term, awaited, copying === undefined ? null : region.leader);
-  return !hasPassed(ctx, progressMs, copying === undefined ? peerDiscoveryMs : 2 * bootstrapMs);
+  const progressMs = trackProgress(ctx, term, awaited, region.leader);
+  return !hasPassed(ctx, progressMs, awaited.kind === "about_to_copy" ? peerDiscoveryMs : 2 * bootstrapMs);
 }
 
-/** Returns when the awaited node last made progress. @param leader null until that node has begun its clone. */
-function trackProgress(ctx: StepContext, term: Term, awaited: NodeStatus, leader: NodeStatus | null): number {
-  const { node, streaming, facts } = awaited;
-  const stage = leader === null ? "" : `${facts.rejoin?.work?.phase} ${facts.rejoin?.work?.bytes}`;
-  const lagBytes = leader !== null && streaming ? lagOf(awaited, leader) : 0n;
+/** The node of this region that copies the data first. */
+interface Awaited {
+  readonly kind: "copying" | "about_to_copy";
+  readonly status: NodeStatus;
+}
+
+function findAwaited(ctx: StepContext, nodes: readonly NodeStatus[], term: Term): Awaited | null {
+  const copying = nodes.find((status) => isCopying(status, term));
+  if (copying !== undefined) return { kind: "copying", status: copying };
+  const first = nodes.find((status) => status.node < ctx.self && mayBeginClone(status, term));
+  return first === undefined ? null : { kind: "about_to_copy", status: first };
+}
+
+/** Returns when the awaited node last made progress. */
+function trackProgress(ctx: StepContext, term: Term, { kind, status }: Awaited, leader: NodeStatus): number {
+  const { node, streaming, facts } = status;
+  const stage = kind === "copying" ? `${facts.rejoin?.work?.phase} ${facts.rejoin?.work?.bytes}` : "";
+  const lagBytes = kind === "copying" && streaming ? lagOf(status, leader) : 0n;
   const before = ctx.postgres.cloneWait;
   const isSameNode = before?.term === term && before.node === node;
   if (isSameNode && before.stage === stage && before.lagBytes <= lagBytes) return before.progressMs;

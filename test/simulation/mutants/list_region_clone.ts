@@ -31,8 +31,8 @@ export const REGION_CLONE_MUTANTS: readonly Mutant[] = [
   {
     name: "region-clone-waits-while-needed",
     file,
-    find: "awaited === undefined || isNeeded(ctx, following, region, awaited)",
-    replace: "awaited === undefined || (isNeeded(ctx, following, region, awaited) && false)",
+    find: "awaited === null || isNeeded(ctx, following, region, awaited.status)",
+    replace: "awaited === null || (isNeeded(ctx, following, region, awaited.status) && false)",
     why: "A node that the leader needs for its quorum does not wait for another node's clone",
     script: "region_clone_wait_ends.txt",
   },
