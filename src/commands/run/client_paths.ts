@@ -10,7 +10,7 @@ import { healthCheckTargets, silentLeader } from "../../core/view/health_checks.
 import { unsupervisedLeader } from "../../core/view/unsupervised.js";
 import { ClientPathMonitor, type PathResult } from "../../postgres/monitoring/client_path_monitor.js";
 import { FilesProbe } from "../../postgres/monitoring/files_probe.js";
-import { loginProbe } from "../../postgres/monitoring/login_probe.js";
+import { loginProbe, type ProbeMode } from "../../postgres/monitoring/login_probe.js";
 import { lookupFor } from "../../postgres/session/connect_remote.js";
 import type { Loop } from "../../sidecar/event_loop/loop.js";
 import { httpAddressOf, probeHealthCheck } from "../../sidecar/node/health_check_probe.js";
@@ -31,8 +31,11 @@ export function startClientPathProbes(context: AdapterContext, loop: Loop, local
     // The monitor reports the second failure.
     const hangMs = loop.state.config.timings.slowLoginMs / 2;
     const hasWorkingDisk = async () => instance === null || files.hasWorkingDataDisk(instance);
-    const unsupervised = unsupervisedLeader(loop.state)?.leader === id ? { hangMs, hasWorkingDisk } : undefined;
-    return loginProbe(address, node.postgres.replication.user, credentials.replicationPassword, unsupervised);
+    const mode: ProbeMode =
+      unsupervisedLeader(loop.state)?.leader === id
+        ? { kind: "unsupervised", hangMs, hasWorkingDisk }
+        : { kind: "supervised" };
+    return loginProbe(address, node.postgres.replication.user, credentials.replicationPassword, mode);
   };
   let paths = NO_CLIENT_PATHS;
   const report = (next: ClientPaths) => {

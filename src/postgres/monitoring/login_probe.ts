@@ -2,7 +2,7 @@ import { type Client, DatabaseError } from "pg";
 import { errorMessage, hasCode } from "../../platform/errors.js";
 import { withTimeout } from "../../platform/polling.js";
 import { probeTcp } from "../../platform/tcp_probe.js";
-import { connectRemote, lookupFor, type Target } from "../session/connect_remote.js";
+import { connectRemoteWithinBudget, lookupFor, type Target } from "../session/connect_remote.js";
 import { DATABASE_REFUSED, isFull, MAIN_DATABASE } from "../session/local_connector.js";
 import { ScramClient } from "../session/scram_client.js";
 import type { ServerAddress } from "../session/server_address.js";
@@ -17,20 +17,30 @@ const TCP_TIMEOUT_MS = 1_000;
 /** System errors, internal errors such as a library that cannot be loaded, and file permissions. */
 const HOST_FAULT = /^(58|XX|42501)/;
 
-/** For a server whose own sidecar cannot detect a hang. */
-export interface UnsupervisedProbe {
+/** The server's own sidecar detects a hang. */
+interface SupervisedProbe {
+  readonly kind: "supervised";
+}
+
+/** The server has no sidecar that could detect a hang, so the probe must. */
+interface UnsupervisedProbe {
+  readonly kind: "unsupervised";
   /** A login that takes this long fails. */
   readonly hangMs: number;
   /** Whether this node's data disk works. A fault that all nodes have is no reason for a failover. */
   readonly hasWorkingDisk: () => Promise<boolean>;
 }
 
+export type ProbeMode = SupervisedProbe | UnsupervisedProbe;
+
+type Connect = (timeoutMs: number, more?: { readonly replication: string }) => Promise<Client>;
+
 /** Never rejects. The role must not be a superuser, because a session library or login trigger can run user code. */
 export async function loginProbe(
   address: ServerAddress,
   user: string,
   password: string,
-  unsupervised?: UnsupervisedProbe,
+  mode: ProbeMode,
 ): Promise<PathResult> {
   const login = {
     user,
@@ -40,26 +50,35 @@ export async function loginProbe(
     // The owner of the database could set this parameter.
     options: roleOptions({ local_preload_libraries: "" }),
   };
-  const connect = async (more: { readonly replication?: string } = {}) => {
-    const timeoutMs = unsupervised?.hangMs ?? LOGIN_TIMEOUT_MS;
+  const connect: Connect = async (timeoutMs, more) => {
     const create = (target: Target) => new ScramClient({ ...target, ...login, ...more });
-    return (await connectRemote(address, create, timeoutMs)).client;
+    return (await connectRemoteWithinBudget(address, create, timeoutMs)).client;
   };
+  return mode.kind === "supervised" ? probeSupervised(connect, address) : probeUnsupervised(connect, mode);
+}
+
+async function probeSupervised(connect: Connect, address: ServerAddress): Promise<PathResult> {
   try {
-    const client = await connect();
-    if (unsupervised !== undefined) return (await findHungDisk(client, unsupervised)) ?? { kind: "passed" };
-    await client.end();
+    await (await connect(LOGIN_TIMEOUT_MS)).end();
     return { kind: "passed" };
   } catch (error) {
     // Overload follows the clients to any node. The server's own probes detect a hang.
-    if (isTimeout(error) && unsupervised === undefined && (await acceptsTcp(address))) return { kind: "unknown" };
+    if (isTimeout(error) && (await acceptsTcp(address))) return { kind: "unknown" };
+    return classifyLoginError(error);
+  }
+}
+
+async function probeUnsupervised(connect: Connect, probe: UnsupervisedProbe): Promise<PathResult> {
+  try {
+    return (await findHungDisk(await connect(probe.hangMs), probe)) ?? { kind: "passed" };
+  } catch (error) {
     // A hung disk can occupy all threads of this sidecar, and SCRAM needs one.
-    if (isTimeout(error) && (await unsupervised?.hasWorkingDisk()) === false) return { kind: "unknown" };
+    if (isTimeout(error) && !(await probe.hasWorkingDisk())) return { kind: "unknown" };
     const result = classifyLoginError(error);
-    if (unsupervised === undefined || !isFull(error)) return result;
+    if (!isFull(error)) return result;
     // Clients pile up behind a hung disk. A walsender does not count against max_connections.
-    const walsender = await connect({ replication: "database" }).catch(() => null);
-    return (walsender && (await findHungDisk(walsender, unsupervised))) ?? result;
+    const walsender = await connect(probe.hangMs, { replication: "database" }).catch(() => null);
+    return (walsender && (await findHungDisk(walsender, probe))) ?? result;
   }
 }
 

@@ -2,7 +2,7 @@ import type { NodeId } from "../../core/ruleset/ruleset.js";
 import { errorMessage } from "../../platform/errors.js";
 import { hostResolver } from "../../platform/host_resolver.js";
 import type { LocalPostgresOptions } from "../local_options.js";
-import { DNS_HINT, isHostName, preferDns, type ServerAddress } from "../session/server_address.js";
+import { DNS_HINT, isHostName, preferDns, resolutionOf, type ServerAddress } from "../session/server_address.js";
 
 /**
  * After this long without streaming, a follower tries a different address. The core allows a clone after 15 s at the
@@ -49,7 +49,7 @@ export class UpstreamMonitor {
     if (address === null) return;
     // PostgreSQL reconnects only if this changes its settings.
     redirect(followed.leader, preferDns(address));
-    if (address.known?.current !== true && isHostName(address.host))
+    if (resolutionOf(address).kind !== "sidecar" && isHostName(address.host))
       void this.checkResolution(followed.leader, address.host);
   }
 

@@ -5,7 +5,7 @@ import { hostResolver, ResolvingSocket, socketLookup } from "../../platform/host
 import { BackendBudget } from "./backend_budget.js";
 import { destroyClient, socketOf } from "./destroy_client.js";
 import { type PgTlsOptions, pgTlsOptions } from "./replication_tls.js";
-import { preferDns, type ServerAddress } from "./server_address.js";
+import { preferDns, resolutionOf, type ServerAddress } from "./server_address.js";
 
 /** The `pg` options for connecting to an address. */
 export interface Target extends Pick<ClientConfig, "stream">, PgTlsOptions {
@@ -17,47 +17,63 @@ export interface Target extends Pick<ClientConfig, "stream">, PgTlsOptions {
 const budget = new BackendBudget();
 const KEEPALIVE_MS = 1_000;
 
-/**
- * @param createClient creates an unconnected client.
- * @param budgetedMs the timeout of a login that counts toward the budget. The client must then have none of its own.
- * @returns a client whose `end` does not wait for the server.
- */
-export async function connectRemote<C extends Client>(
+export interface Connection<C extends Client> {
+  /** Its `end` does not wait for the server. */
+  readonly client: C;
+  /** The address with which the connection succeeded. */
+  readonly address: ServerAddress;
+}
+
+/** @param createClient creates an unconnected client, with its own timeout. */
+export function connectRemote<C extends Client>(
   address: ServerAddress,
   createClient: (target: Target) => C,
-  budgetedMs?: number,
-): Promise<{ readonly client: C; readonly address: ServerAddress }> {
-  const connect = (to: ServerAddress) =>
-    budgetedMs === undefined
-      ? connectOnce(to, createClient)
-      : budget.login({
-          target: `${to.host} ${to.known?.ip} ${to.port}`,
-          priority: "essential",
-          timeoutMs: budgetedMs,
-          open: (abandoned) => connectOnce(to, createClient, abandoned),
-          close: ({ client }) => destroyClient(client),
-        });
+): Promise<Connection<C>> {
+  return withDnsFallback(address, (to) => connect(createClient(targetOf(to)), to));
+}
+
+/**
+ * For logins that are repeated, and would otherwise pile up on a server that hangs.
+ * @param createClient creates an unconnected client, which must have no timeout of its own.
+ */
+export function connectRemoteWithinBudget<C extends Client>(
+  address: ServerAddress,
+  createClient: (target: Target) => C,
+  timeoutMs: number,
+): Promise<Connection<C>> {
+  return withDnsFallback(address, (to) =>
+    budget.login({
+      target: `${to.host} ${to.known?.ip} ${to.port}`,
+      priority: "essential",
+      timeoutMs,
+      open: async (abandoned) => {
+        const client = createClient(targetOf(to));
+        abandoned.addEventListener("abort", () => abandon(client));
+        return connect(client, to);
+      },
+      close: ({ client }) => destroyClient(client),
+    }),
+  );
+}
+
+/** A name may have several IP addresses, and PostgreSQL may be unreachable at the one where the sidecar responds. */
+async function withDnsFallback<T>(address: ServerAddress, attempt: (to: ServerAddress) => Promise<T>): Promise<T> {
   try {
-    return await connect(address);
+    return await attempt(address);
   } catch (error) {
-    // A name may have several IP addresses, and PostgreSQL may be unreachable at the one where the sidecar responds.
-    if (address.known?.current !== true || error instanceof DatabaseError) throw error;
-    return connect(preferDns(address));
+    if (resolutionOf(address).kind !== "sidecar" || error instanceof DatabaseError) throw error;
+    return attempt(preferDns(address));
   }
 }
 
-async function connectOnce<C extends Client>(
-  address: ServerAddress,
-  createClient: (target: Target) => C,
-  abandoned?: AbortSignal,
-) {
-  const client = createClient(targetOf(address));
-  abandoned?.addEventListener("abort", () => {
-    const socket = socketOf(client);
-    // No backend exists before the TCP handshake. After it, keepalives end the wait for a host that has failed.
-    if (socket.connecting) socket.destroy();
-    else socket.setKeepAlive(true, KEEPALIVE_MS).unref();
-  });
+/** No backend exists before the TCP handshake. After it, keepalives end the wait for a host that has failed. */
+function abandon(client: Client): void {
+  const socket = socketOf(client);
+  if (socket.connecting) socket.destroy();
+  else socket.setKeepAlive(true, KEEPALIVE_MS).unref();
+}
+
+async function connect<C extends Client>(client: C, address: ServerAddress): Promise<Connection<C>> {
   // An unhandled error event would terminate the sidecar. The pending call rejects anyway.
   client.on("error", () => undefined);
   try {
@@ -77,15 +93,17 @@ function targetOf(address: ServerAddress): Target {
   return { host, port, ...pgTlsOptions(tls), stream: () => new ResolvingSocket(lookupFor(address)) };
 }
 
-/** Uses the known IP address if it is current, or if the name cannot be resolved. */
-export function lookupFor({ known, resolved }: ServerAddress): LookupFunction {
+export function lookupFor(address: ServerAddress): LookupFunction {
+  const resolution = resolutionOf(address);
+  const resolve = async (host: string) => address.resolved ?? hostResolver.resolve(host);
   return socketLookup(async (host) => {
-    if (known?.current === true) return [known.ip];
-    try {
-      return resolved ?? (await hostResolver.resolve(host));
-    } catch (error) {
-      if (known == null) throw error;
-      return [known.ip];
+    switch (resolution.kind) {
+      case "dns":
+        return resolve(host);
+      case "sidecar":
+        return [resolution.ip];
+      case "dns_or_last":
+        return resolve(host).catch(() => [resolution.ip]);
     }
   });
 }

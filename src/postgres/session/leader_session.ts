@@ -1,5 +1,5 @@
 import type { Credentials } from "../../core/ports.js";
-import { connectRemote } from "./connect_remote.js";
+import { connectRemoteWithinBudget } from "./connect_remote.js";
 import { ScramClient } from "./scram_client.js";
 import { type ServerAddress, sameServerAddress } from "./server_address.js";
 import { roleOptions } from "./startup_options.js";
@@ -55,7 +55,7 @@ export class LeaderSession {
     const { replicationUser, credentials, name, major } = this.options;
     const known = credentials();
     if (known === null) throw new Error("this node has not received the replication password yet");
-    const { client } = await connectRemote(
+    const { client } = await connectRemoteWithinBudget(
       address,
       (target) =>
         new ScramClient({

@@ -21,6 +21,22 @@ export interface KnownAddress {
   readonly current: boolean;
 }
 
+/**
+ * Where the IP address of a host comes from.
+ *
+ * Example: db2 is `dns` until its sidecar responds at 10.0.0.2, and then `sidecar`. When that connection is lost, db2 is
+ * `dns_or_last`: it may have moved, but a DNS outage must not make it unreachable.
+ */
+export type Resolution =
+  | { readonly kind: "dns" }
+  | { readonly kind: "sidecar"; readonly ip: string }
+  | { readonly kind: "dns_or_last"; readonly ip: string };
+
+export function resolutionOf({ known }: ServerAddress): Resolution {
+  if (known == null) return { kind: "dns" };
+  return { kind: known.current ? "sidecar" : "dns_or_last", ip: known.ip };
+}
+
 /** Returns the address with DNS taking precedence. The known IP address remains as a fallback. */
 export function preferDns(address: ServerAddress): ServerAddress {
   return address.known == null ? address : { ...address, known: { ...address.known, current: false } };
@@ -39,12 +55,22 @@ export function sameServerAddress(a: ServerAddress, b: ServerAddress): boolean {
  * entries of a list in turn, and resolves the name where `hostaddr` is empty.
  * https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-MULTIPLE-HOSTS
  */
-export function libpqTarget({ host, port, known, resolved, tls }: ServerAddress): Readonly<Record<string, string>> {
+export function libpqTarget(address: ServerAddress): Readonly<Record<string, string>> {
+  const { host, port, resolved, tls } = address;
   const base = { host, port: String(port), ...libpqTlsOptions(tls) };
-  if (known?.current === true) return { ...base, hostaddr: known.ip };
-  if (known == null && resolved === undefined) return base;
-  const ips = [...new Set([...(resolved ?? [""]), ...(known == null ? [] : [known.ip])])];
-  return { ...base, host: ips.map(() => host).join(","), hostaddr: ips.join(",") };
+  const inTurn = (candidates: readonly string[]) => {
+    const ips = [...new Set(candidates)];
+    return { ...base, host: ips.map(() => host).join(","), hostaddr: ips.join(",") };
+  };
+  const resolution = resolutionOf(address);
+  switch (resolution.kind) {
+    case "dns":
+      return resolved === undefined ? base : inTurn(resolved);
+    case "sidecar":
+      return inTurn([resolution.ip]);
+    case "dns_or_last":
+      return inTurn([...(resolved ?? [""]), resolution.ip]);
+  }
 }
 
 /** Returns the first name in a libpq `host` list. */

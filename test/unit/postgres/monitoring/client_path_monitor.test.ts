@@ -73,6 +73,6 @@ test.each([
 
 test("a refused connection fails, and stops no driver", async () => {
   const [port = 0] = await freePorts(1);
-  const result = await loginProbe({ host: "127.0.0.1", port }, "user", "password");
+  const result = await loginProbe({ host: "127.0.0.1", port }, "user", "password", { kind: "supervised" });
   expect(result).toMatchObject({ kind: "failed", failsLogin: false });
 });
