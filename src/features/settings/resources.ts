@@ -65,7 +65,7 @@ export function resourcesService({ node }: NodeContext, local: LocalNode): Servi
     const settings = hostOnly === true ? {} : await readSettings();
     const disk = local.walDisk?.();
     const segmentBytes = Number(settings.wal_segment_size?.value ?? 0);
-    const spaceBytes = disk == null ? 0 : disk.freeBytes + disk.segments * segmentBytes;
+    const spaceBytes = disk?.kind === "measured" ? disk.freeBytes + disk.segments * segmentBytes : 0;
     return {
       ...(await readHostResources(node.id)),
       wal: { spaceBytes, segmentBytes, keepBytes: node.rejoin.keep_wal_kb * 1024 },

@@ -32,11 +32,17 @@ type Options = Pick<
   "start" | "walSegmentSizeMb" | "report" | "reserve" | "reportProblems" | "duties" | "warn"
 >;
 
-export interface WalDisk {
-  readonly freeBytes: number;
-  /** The number of segment files in pg_wal. */
-  readonly segments: number;
-}
+/** The last check of the file system of pg_wal. */
+export type WalDisk =
+  /** Also before the first check. */
+  | { readonly kind: "no_data_directory" }
+  /** The file system reports no size. */
+  | { readonly kind: "unlimited" }
+  /** `segments` is the number of segment files in pg_wal. */
+  | { readonly kind: "measured"; readonly freeBytes: number; readonly segments: number };
+
+/** One object, because readers recognize a new measurement by its identity. */
+const UNLIMITED: WalDisk = { kind: "unlimited" };
 
 export class DiskSpaceMonitor {
   private readonly checks: Periodic;
@@ -47,8 +53,7 @@ export class DiskSpaceMonitor {
   private largest: DiskConsumer | undefined;
   /** Infinity during a measurement. */
   private consumersDueMs = 0;
-  /** Null if the file system reports no size, and undefined while there is no data directory. */
-  walDisk: WalDisk | null | undefined;
+  walDisk: WalDisk = { kind: "no_data_directory" };
 
   /**
    * @param free returns the free bytes at a path, or null if the path is missing or its file system reports no size.
@@ -152,8 +157,8 @@ export class DiskSpaceMonitor {
     }
     const wal = disks.find(({ path }) => path === walPath);
     const segments = walFiles?.filter((name) => SEGMENT_FILE.test(name)).length;
-    this.walDisk =
-      segments === undefined ? undefined : wal === undefined ? null : { freeBytes: wal.freeBytes, segments };
+    if (segments === undefined) this.walDisk = { kind: "no_data_directory" };
+    else this.walDisk = wal === undefined ? UNLIMITED : { kind: "measured", freeBytes: wal.freeBytes, segments };
     return disks;
   }
 

@@ -91,14 +91,14 @@ interface Options
   extends Pick<LocalPostgresOptions, "self" | "start" | "reportProblems" | "duties" | "warn" | "logEvent" | "reserve"> {
   readonly instance: () => Instance | null;
   /** Null if the file system reports no size, and undefined while it has not been measured. */
-  readonly disk: () => WalDisk | null | undefined;
+  readonly disk: () => WalDisk;
   readonly serialized: Serializer;
   readonly shutdownSignal: AbortSignal;
 }
 
 export class WalBudgetMonitor {
   private settings: { readonly loadedAt: string; readonly row: SettingsRow } | null = null;
-  private measured: { readonly disk: WalDisk | null; readonly bytes: number } | null = null;
+  private measured: { readonly disk: WalDisk; readonly bytes: number } | null = null;
   private spaceBytes = 0;
   private exactSpaceBytes = 0;
   private samples: { readonly atMs: number; readonly written: number | null; readonly slotSpaceBytes: number }[] = [];
@@ -127,7 +127,7 @@ export class WalBudgetMonitor {
   /** The free space that optional work must leave on the disk of the WAL, so that it costs no slot its WAL. */
   slotReserveBytes(): number {
     const disk = this.options.disk();
-    if (disk == null || this.settings === null || this.samples.length === 0) return 0;
+    if (disk.kind !== "measured" || this.settings === null || this.samples.length === 0) return 0;
     // A standby's slots are briefly behind each new checkpoint.
     const spaceBytes = Math.min(...this.samples.map(({ slotSpaceBytes }) => slotSpaceBytes));
     return Math.max(0, spaceBytes - disk.segments * this.settings.row.segment);
@@ -136,7 +136,7 @@ export class WalBudgetMonitor {
   private async check(): Promise<unknown> {
     const { start, self, reportProblems } = this.options;
     const [instance, disk] = [this.options.instance(), this.options.disk()];
-    if (instance === null || disk === undefined) return SKIPPED;
+    if (instance === null || disk.kind === "no_data_directory") return SKIPPED;
     const usage = await oneRow<UsageRow>(instance.background, USAGE);
     if (this.settings?.loadedAt !== usage.loaded_at)
       this.settings = { loadedAt: usage.loaded_at, row: await oneRow<SettingsRow>(instance.background, SETTINGS) };
@@ -164,7 +164,8 @@ export class WalBudgetMonitor {
     for (const slot of plan.drop) await this.dropMemberSlot(instance, slot);
     const content = walBudgetText(facts, plan.limits);
     if (content !== this.applied) await this.apply(instance, content, plan.limits);
-    const isUrgent = this.isReleaseDue && needsCheckpoint(facts, current, (disk?.segments ?? 0) * row.segment);
+    const walBytes = disk.kind === "measured" ? disk.segments * row.segment : 0;
+    const isUrgent = this.isReleaseDue && needsCheckpoint(facts, current, walBytes);
     // One check later, when the checkpointer has the new limits.
     if (isUrgent && this.wasUrgent && !this.isReleasing) void this.forceCheckpoint(instance);
     this.wasUrgent = isUrgent && this.isReleaseDue;
@@ -202,9 +203,9 @@ export class WalBudgetMonitor {
   }
 
   /** A file system may free the space of removed WAL late, so a shortage counts only if two measurements show it. */
-  private updateSpace(disk: WalDisk | null, segmentBytes: number): void {
+  private updateSpace(disk: WalDisk, segmentBytes: number): void {
     if (disk === this.measured?.disk) return;
-    const bytes = disk === null ? Number.POSITIVE_INFINITY : disk.freeBytes + disk.segments * segmentBytes;
+    const bytes = disk.kind === "measured" ? disk.freeBytes + disk.segments * segmentBytes : Number.POSITIVE_INFINITY;
     const exact = Math.max(bytes, this.measured?.bytes ?? 0);
     const confirmed = Number.isFinite(exact) ? quantizeBytes(exact) : exact;
     this.exactSpaceBytes = exact;

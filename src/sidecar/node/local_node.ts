@@ -60,8 +60,8 @@ export interface LocalNode {
   readings(): Readings;
   /** The free space that the replication slots need on the disk of the WAL. Absent on a witness. */
   slotReserveBytes?(): number;
-  /** The last measurement of the disk of the WAL, if there is one. Absent on a witness. */
-  walDisk?(): WalDisk | null | undefined;
+  /** Absent on a witness. */
+  walDisk?(): WalDisk;
   /** Called when the address of a peer becomes known or changes. */
   onPeerAddressChanged(peer: string): void;
   /** Inspects the unmanaged server before an adopt request is handled. Never rejects. */
