@@ -31,14 +31,17 @@ export interface HttpSource {
   readonly checks: () => Checks;
 }
 
+/** Whether the process can keep the plan, according to its last report. */
+type Readiness =
+  { readonly kind: "unreported" } | { readonly kind: "ready" } | { readonly kind: "failed"; readonly error: string };
+
 export class FailsafeService {
   private child: FailsafeChild | null = null;
   private last: Instructions;
   private http: HttpSource | null = null;
   private socketSent: Socket | null = null;
   private hasSocket = false;
-  /** Why the process could not keep the plan. Undefined until it has started. */
-  private error: string | null | undefined;
+  private readiness: Readiness = { kind: "unreported" };
   private restartAtMs = Number.NEGATIVE_INFINITY;
   private sentMs = 0;
   private isStopped = false;
@@ -79,7 +82,8 @@ export class FailsafeService {
   /** Whether PostgreSQL would keep running if this sidecar exited now. */
   get isReady(): boolean {
     const { plan, onExit } = this.last;
-    return this.child !== null && this.error === null && plan !== null && onExit === "crash" && this.watchdog.running;
+    const isReady = this.child !== null && this.readiness.kind === "ready";
+    return isReady && plan !== null && onExit === "crash" && this.watchdog.running;
   }
 
   readings(): Readings {
@@ -183,7 +187,8 @@ export class FailsafeService {
   private onReport(report: Report): void {
     const { loop } = this.context.core;
     if (typeof report === "object" && "memoryLockError" in report) noteFailsafeMemoryLock(report.memoryLockError);
-    else if (typeof report === "object") this.error = report.error;
+    else if (typeof report === "object")
+      this.readiness = report.error === null ? { kind: "ready" } : { kind: "failed", error: report.error };
     else if (typeof report === "number") raiseServerProcess(report);
     else if (report === "has_socket") this.hasSocket = true;
     else if (this.isStopped) return;
@@ -193,7 +198,8 @@ export class FailsafeService {
 
   private onExit(cause: string): void {
     this.child?.kill();
-    [this.child, this.socketSent, this.hasSocket, this.error] = [null, null, false, undefined];
+    [this.child, this.socketSent, this.hasSocket] = [null, null, false];
+    this.readiness = { kind: "unreported" };
     this.restartAtMs = this.context.clock.nowMs() + RESTART_DELAY_MS;
     if (!this.isStopped) this.duty.failed(new Error(cause));
   }
@@ -221,8 +227,8 @@ export class FailsafeService {
     if (this.last.plan !== null) this.spawn();
     if (this.child === null) return;
     if (this.child.unsent > UNSENT_MAX) return this.onExit("it does not read its messages");
-    if (this.error === null) this.duty.succeeded();
-    else if (this.error !== undefined) this.duty.failed(new Error(this.error));
+    if (this.readiness.kind === "ready") this.duty.succeeded();
+    else if (this.readiness.kind === "failed") this.duty.failed(new Error(this.readiness.error));
     const checks = this.http?.checks() ?? null;
     this.send({ ...this.changedProcesses(), ...(isDeepStrictEqual(checks, this.last.checks) ? {} : { checks }) });
     await this.sendSocket();
