@@ -166,29 +166,36 @@ async function removeAllBut(removal: Removal, id: string): Promise<ForceRemovalJ
   return { ...emptyResult(options), ...outcome, missing_after, next_step: pauseHint(responses) + steps.join("; ") };
 }
 
-/**
- * An election uses only the WAL of nodes. Returns the node whose WAL the archive continues further, evidence of a
- * running primary, or null if interrupted by Ctrl-C. A comparison that fails must not prevent the recovery.
- */
+/** What the comparison of the sources of WAL means for a forced removal. */
+type SourcesVerdict =
+  | { readonly kind: "elect" }
+  /** The archive continues the WAL of the only remaining member, and an election uses only the WAL of nodes. */
+  | { readonly kind: "keep"; readonly node: string }
+  | { readonly kind: "primary_runs"; readonly evidence: Obstacle }
+  /** By Ctrl-C. */
+  | { readonly kind: "interrupted" };
+
+/** A comparison that fails must not prevent the recovery. */
 async function showSources(
   { context, cluster, options, reports }: Removal,
   plan: ForceRemovalPlan,
-): Promise<string | Obstacle | undefined | null> {
+): Promise<SourcesVerdict> {
+  if (plan.json.lost_with.length === 0) return { kind: "elect" };
   const voters = dataVoters(reports);
   const best = bestCopy(voters);
-  if (best === undefined || reports.some(({ obstacle }) => obstacle?.code === "not_needed")) return undefined;
+  if (best === undefined || reports.some(({ obstacle }) => obstacle?.code === "not_needed")) return { kind: "elect" };
   const node = requireConfiguredNode(cluster.config, best.node);
   const compared = await compareSources(context, cluster, node, options).catch(asFailure);
-  if (compared === null) return null;
+  if (compared === null) return { kind: "interrupted" };
   if (compared instanceof CommandFailed) {
     // Another operator's dry run is no reason to omit the archive's commits.
     if (compared.code === "plan_outdated") throw compared;
     context.stderr.write(
       `warning: could not compare the sources of WAL, continuing without that: ${compared.message}\n`,
     );
-    return undefined;
+    return { kind: "elect" };
   }
-  if (compared.obstacle?.code === "original_running") return compared.obstacle;
+  if (compared.obstacle?.code === "original_running") return { kind: "primary_runs", evidence: compared.obstacle };
   const own = best.wal?.last_commit ?? "";
   const isContinued = compared.sources.some(
     ({ kind, use, last_commit }) => kind === "archive" && use === "used" && (last_commit ?? "") > own,
@@ -197,7 +204,8 @@ async function showSources(
     ({ name, use }) => use === "used" && reports.some((each) => each.node === name && each.is_voter),
   );
   const isStranded = !isReached || plan.json.stranded !== undefined;
-  if (isContinued && isStranded && plan.json.remaining.length === 1 && compared.obstacle === null) return best.node;
+  if (isContinued && isStranded && plan.json.remaining.length === 1 && compared.obstacle === null)
+    return { kind: "keep", node: best.node };
   const advice = `warning: the archive has later commits, which quorate force-remove --keep ${best.node} recovers`;
   printText(
     context,
@@ -206,7 +214,7 @@ async function showSources(
       "\n",
     ),
   );
-  return undefined;
+  return { kind: "elect" };
 }
 
 /** This is no refusal, because a restore can take hours, and an operator may prefer the loss. */
@@ -228,10 +236,13 @@ async function removeByElection(removal: Removal): Promise<ForceRemovalJson | nu
   const planned = planForceRemoval(responses, { nodes, policy, configured, observers });
   const head = emptyResult(options);
   if (!planned.ok) return { ...head, refusal: planned.refusal };
-  const continued = planned.plan.json.lost_with.length === 0 ? undefined : await showSources(removal, planned.plan);
-  if (typeof continued === "string") return removeAllBut(removal, continued);
-  if (continued !== undefined)
-    return continued && { ...head, refusal: newRefusal(continued.code, continued.reason, continued.next_step) };
+  const verdict = await showSources(removal, planned.plan);
+  if (verdict.kind === "interrupted") return null;
+  if (verdict.kind === "keep") return removeAllBut(removal, verdict.node);
+  if (verdict.kind === "primary_runs") {
+    const { code, reason, next_step } = verdict.evidence;
+    return { ...head, refusal: newRefusal(code, reason, next_step) };
+  }
   const plan = await withMissingAfter({ config, tls }, planned.plan);
   if (plan.json.stranded !== undefined) warnOfRestores(removal);
   const isApproved = await approvePlan(context, options, formatForceRemovalPlan(plan), typeNodeNames(nodes));
