@@ -3,12 +3,8 @@ import type { Node } from "../rto/cluster.js";
 import { SUBNET } from "../rto/network.js";
 import type { Deployment, Roles } from "./deployment.js";
 import { EVENTS, type EventName, type FaultName } from "./events.js";
+import type { Fault } from "./fault.js";
 import { overload } from "./overload.js";
-
-export interface Fault {
-  begin(): unknown;
-  end(): unknown;
-}
 
 export function prepareFault(event: EventName, deployment: Deployment, roles: Roles): Fault | Promise<Fault> {
   const load = EVENTS[event].overload;
@@ -35,7 +31,7 @@ export const FAULTS: Readonly<Record<FaultName, (deployment: Deployment, roles: 
     begin: () => Promise.all(nodes.map(({ host }) => host.blockPorts(system.sidecar?.ports ?? []))),
     end: () => Promise.all(nodes.map(({ host }) => host.unblock())),
   }),
-  memory: (deployment, roles) => deployment.memory.prepare(deployment, roles),
+  memory: (deployment, { primary }) => deployment.memory.prepare(deployment, primary),
   switchover: ({ system }, { primary }) => ({ begin: () => system.switchOver?.(primary), end: () => undefined }),
   crash: (deployment, { primary }) => ({ begin: () => deployment.crash(primary), end: () => deployment.bootCrashed() }),
   partition: (_, { primary }) => dropPackets([primary], [SUBNET]),

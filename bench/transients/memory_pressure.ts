@@ -8,9 +8,10 @@ import { readEntry, sendSignal } from "../../src/local_cluster/proc_files.js";
 import { pause, until } from "../../src/local_cluster/waiting.js";
 import { unlessExited } from "../../test/cluster/harness/cpu_quota.js";
 import { cgroupDirectories, FilePageLimit } from "../../test/cluster/harness/file_page_limit.js";
-import type { Node } from "../rto/cluster.js";
-import type { Deployment, Roles } from "./deployment.js";
-import type { Fault } from "./faults.js";
+import type { Build } from "../build.js";
+import type { NamespaceCluster, Node } from "../rto/cluster.js";
+import type { Fault } from "./fault.js";
+import type { System } from "./systems.js";
 
 const CGROUP = `quorate-test-${process.pid}`;
 /** Unlike the directory of the clusters, this is on a disk. */
@@ -18,12 +19,18 @@ const DISK = "/var/tmp";
 /** The previous failsafe process has exited by then, and the new processes have reached their size. */
 const SETTLE_MS = 10_000;
 
+interface RunningSystem {
+  readonly system: System;
+  readonly cluster: NamespaceCluster;
+  readonly build: Build;
+}
+
 /** One host's memory and disk, in cgroup v1. */
 export class MemoryPressure {
   readonly #groups = cgroupDirectories(CGROUP);
   #dir: string | null = null;
 
-  async prepare(deployment: Deployment, { primary }: Roles): Promise<Fault> {
+  async prepare(deployment: RunningSystem, primary: Node): Promise<Fault> {
     for (const group of this.#groups) mkdirSync(group, { recursive: true });
     for (const { pid } of primary.host.processes())
       for (const group of this.#groups) unlessExited(pid, () => writeFileSync(join(group, "cgroup.procs"), `${pid}`));
@@ -47,7 +54,7 @@ export class MemoryPressure {
   }
 
   /** A page counts toward the cgroup that used it first, so the sidecar needs its own copy of Node.js. */
-  async #restartWithOwnFiles({ system, cluster, build }: Deployment, node: Node): Promise<void> {
+  async #restartWithOwnFiles({ system, cluster, build }: RunningSystem, node: Node): Promise<void> {
     const [{ sidecar }, { signal }] = [system, cluster.bench];
     if (system.switchOver === undefined || sidecar === undefined) return;
     this.#dir ??= mkdtempSync(join(DISK, "quorate-bench-"));

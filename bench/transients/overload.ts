@@ -6,7 +6,7 @@ import { pause, until } from "../../src/local_cluster/waiting.js";
 import type { Node } from "../rto/cluster.js";
 import type { Deployment, Roles } from "./deployment.js";
 import { OVERLOAD_S, type Overload } from "./events.js";
-import type { Fault } from "./faults.js";
+import type { Fault } from "./fault.js";
 
 const SIDECAR_ENDS_AFTER_MS = 3000;
 /** `RestartSec` and `Nice` of deploy/quorate.service. */

@@ -6,7 +6,8 @@ import { startPgbench } from "../rto/pgbench.js";
 import { Clients, COMMIT_LIMIT_MS } from "./clients.js";
 import type { Deployment, Roles } from "./deployment.js";
 import type { Step } from "./events.js";
-import { type Fault, prepareFault } from "./faults.js";
+import type { Fault } from "./fault.js";
+import { prepareFault } from "./faults.js";
 import type { Outcome } from "./report.js";
 
 /** Sessions are observed at least this long after an event, because a failure detector or a proxy may react late. */
