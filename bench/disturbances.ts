@@ -5,9 +5,9 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { connect, disconnect } from "../src/local_cluster/client.js";
 import type { LocalCluster } from "../src/local_cluster/cluster.js";
-import { fetchClusterStatus } from "../src/local_cluster/cluster_status.js";
 import { HOST } from "../src/local_cluster/plan.js";
 import { pause } from "../src/local_cluster/waiting.js";
+import { fetchClusterStatus } from "../test/cluster/harness/cluster_status.js";
 import type { Bench } from "./bench.js";
 import type { StallingDisks } from "./stalling_disk.js";
 

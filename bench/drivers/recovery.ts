@@ -1,8 +1,8 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type pg from "pg";
-import { fetchClusterStatus } from "../../src/local_cluster/cluster_status.js";
 import { pause, until } from "../../src/local_cluster/waiting.js";
+import { fetchClusterStatus } from "../../test/cluster/harness/cluster_status.js";
 import { ROLE } from "../rto/clients.js";
 import { CLUSTER, firstRow, type Node, SIDECAR_PORT } from "../rto/cluster.js";
 import { ensure, killPostmaster, partition, prepareCrash, switchover } from "../rto/faults.js";

@@ -9,12 +9,7 @@ import { tlsPathsIn } from "../../src/features/installation/layout.js";
 import { destroyLocalCluster } from "../../src/local_cluster/cleanup.js";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../src/local_cluster/client.js";
 import { type ClusterPaths, createClusterDir } from "../../src/local_cluster/cluster_dir.js";
-import {
-  describeProblem,
-  fetchClusterStatus,
-  isHealthy,
-  type LocalStatus,
-} from "../../src/local_cluster/cluster_status.js";
+import { describeProblem, isHealthy, type LocalStatus } from "../../src/local_cluster/cluster_status.js";
 import { commitGuardOf } from "../../src/local_cluster/commit_guard.js";
 import { LOW_MEMORY_SETTINGS } from "../../src/local_cluster/plan.js";
 import type { ProcEntry } from "../../src/local_cluster/proc_files.js";
@@ -23,6 +18,7 @@ import { logFile, logTail, quorateCommand } from "../../src/local_cluster/sideca
 import { until } from "../../src/local_cluster/waiting.js";
 import { readMaterial, type TlsMaterial } from "../../src/platform/tls/material.js";
 import { releaseSharedMemory } from "../../src/postgres/server/fence.js";
+import { fetchClusterStatus } from "../../test/cluster/harness/cluster_status.js";
 import { killAll, listNode } from "../../test/cluster/harness/processes.js";
 import type { Bench } from "../bench.js";
 import { commandOf } from "../build.js";

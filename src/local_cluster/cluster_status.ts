@@ -36,7 +36,7 @@ export type NodePhases = z.output<typeof phases>;
 
 const DEADLINE_MS = 1000;
 
-type ClientTls = AdminQuery["tls"];
+export type ClientTls = AdminQuery["tls"];
 type Channels = NonNullable<AdminQuery["channels"]>;
 
 interface SidecarAddress {
@@ -46,17 +46,15 @@ interface SidecarAddress {
   readonly port: number;
 }
 
-interface ClusterAddresses {
+export interface ClusterAddresses {
   readonly cluster: string;
   readonly nodes: readonly SidecarAddress[];
 }
 
-/** Returns the most up-to-date status among all sidecars, or null if none responds. */
-export function fetchClusterStatus(plan: ClusterAddresses, tls: ClientTls = null): Promise<LocalStatus | null> {
-  return pollClusterStatus(plan, tls, (fetch) => fetch());
-}
-
-/** Runs `poll` with a function like `fetchClusterStatus` that keeps its connections: opening one costs more than a query. */
+/**
+ * Runs `poll` with a function that returns the most up-to-date status among all sidecars, or null if none responds. It
+ * keeps its connections, because opening one costs more than a query.
+ */
 export async function pollClusterStatus<T>(
   plan: ClusterAddresses,
   tls: ClientTls,

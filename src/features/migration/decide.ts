@@ -45,13 +45,6 @@ export interface Attempt {
   readonly attempt: string;
 }
 
-/** Null: the precondition fails. `stepSql` does the same in PostgreSQL. */
-export function applyStep(access: Access, name: StepName, { turn, attempt }: Attempt): Access | null {
-  const { before, after, turns } = STEPS[name];
-  if (access.state !== before || access.turn !== turn || (before === "shut" && access.attempt !== attempt)) return null;
-  return { state: after, turn: turn + turns, attempt: after === "shut" ? attempt : null };
-}
-
 /** Updates one row or none. `turn` and `attempt` are SQL expressions. */
 export function stepSql(name: StepName, turn: string, attempt: string): string {
   const { before, after, turns } = STEPS[name];

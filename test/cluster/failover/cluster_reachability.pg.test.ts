@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { TRY_ALTERNATE_AFTER } from "../../../src/grpc/peer_link.js";
-import { fetchClusterStatus } from "../../../src/local_cluster/cluster_status.js";
 import { HEAL_MS, TestCluster } from "../harness/cluster.js";
+import { fetchClusterStatus } from "../harness/cluster_status.js";
 import { TestNetwork } from "../harness/network.js";
 import { dedicatedCluster } from "../harness/scenarios.js";
 import { waitFor } from "../harness/waiting.js";

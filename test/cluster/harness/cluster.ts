@@ -8,7 +8,6 @@ import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../src/local
 import { type ClusterPaths, createClusterDir } from "../../../src/local_cluster/cluster_dir.js";
 import {
   describeProblem,
-  fetchClusterStatus,
   isHealthy,
   type LocalStatus,
   pollClusterStatus,
@@ -31,6 +30,7 @@ import { releaseSharedMemory } from "../../../src/postgres/server/fence.js";
 import { probe } from "../../../src/postgres/session/startup_probe.js";
 import { cli } from "../../unit/cli/cli_run.js";
 import { clusterBinaries } from "./binaries.js";
+import { fetchClusterStatus } from "./cluster_status.js";
 import { type CommandResult, quorate } from "./command.js";
 import { formatLogTail, type LogEntry, lastWarnings, readLog, readPlainLines } from "./log_reader.js";
 import { killAll, killOne, listNode, listPostgresOf } from "./processes.js";

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { type Access, applyStep, STEPS, type StepName } from "../../../../src/features/migration/decide.js";
+import { type Access, STEPS, type StepName } from "../../../../src/features/migration/decide.js";
 import type { Endpoint } from "../../../../src/features/migration/schema.js";
 import { runStep } from "../../../../src/features/migration/service/cutover/write_block.js";
 import { STATE_DATABASE, withSession } from "../../../../src/features/migration/service/session.js";
@@ -11,6 +11,7 @@ import { createState, stateIn } from "../../../../src/features/migration/service
 import { migration } from "../../../../src/features/migration/service.js";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../../src/local_cluster/client.js";
 import { HOST } from "../../../../src/local_cluster/plan.js";
+import { applyStep } from "../../../support/migration_steps.js";
 import { clusterBinaries } from "../../harness/binaries.js";
 import { HEAL_MS } from "../../harness/cluster.js";
 import { NetworkLink } from "../../harness/network.js";

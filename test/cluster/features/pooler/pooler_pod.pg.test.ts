@@ -3,9 +3,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type pg from "pg";
 import { describe, expect, test } from "vitest";
 import { drainPgBouncer } from "../../../../src/features/pooler/service/drain.js";
-import { runPooler } from "../../../../src/local_cluster/pgbouncer.js";
 import { HOST } from "../../../../src/local_cluster/plan.js";
 import { PersistentClients } from "../../harness/persistent_clients.js";
+import { runPooler } from "../../harness/pgbouncer.js";
 import { NEEDS_PGBOUNCER } from "./harness/bouncer.js";
 import { poolerPod } from "./harness/pooler_pod.js";
 

@@ -8,18 +8,12 @@ import { iniLines, serverTlsSettings } from "../../../../../src/config/pgbouncer
 import { TLS_DIR, tlsPathsIn } from "../../../../../src/features/installation/layout.js";
 import { isPostgresReachable } from "../../../../../src/features/pooler/service/server_probe.js";
 import { freePorts } from "../../../../../src/local_cluster/free_ports.js";
-import {
-  type BouncerOptions,
-  findBinary,
-  killChild,
-  prepareBouncer,
-  runBouncer,
-  runPooler,
-} from "../../../../../src/local_cluster/pgbouncer.js";
+import { findBinary } from "../../../../../src/local_cluster/pgbouncer.js";
 import { HOST } from "../../../../../src/local_cluster/plan.js";
 import { chooseOsUser, chownToUser, type OsUser } from "../../../../../src/platform/process/os_user.js";
 import { skipUnless } from "../../../../support/runner/skip.js";
 import type { TestCluster } from "../../../harness/cluster.js";
+import { type BouncerOptions, killChild, prepareBouncer, runBouncer, runPooler } from "../../../harness/pgbouncer.js";
 import { waitFor } from "../../../harness/waiting.js";
 
 /** Null if PgBouncer is not installed. */

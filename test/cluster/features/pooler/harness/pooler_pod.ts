@@ -11,18 +11,13 @@ import { onTestFinished } from "vitest";
 import { Console } from "../../../../../src/features/pooler/service/console.js";
 import { isPostgresReachable } from "../../../../../src/features/pooler/service/server_probe.js";
 import { freePorts } from "../../../../../src/local_cluster/free_ports.js";
-import {
-  hostsFile,
-  killChild,
-  prepareBouncer,
-  runBouncer,
-  runPooler,
-} from "../../../../../src/local_cluster/pgbouncer.js";
+import { hostsFile } from "../../../../../src/local_cluster/pgbouncer.js";
 import { HOST } from "../../../../../src/local_cluster/plan.js";
 import { chownToUser } from "../../../../../src/platform/process/os_user.js";
 import { issue, newAuthority } from "../../../../../src/platform/tls/authority.js";
 import { tempDir } from "../../../../support/temp_dir.js";
 import { fakeSidecar } from "../../../../unit/features/pooler/service/fake_sidecar.js";
+import { killChild, prepareBouncer, runBouncer, runPooler } from "../../../harness/pgbouncer.js";
 import { StandaloneServer } from "../../../harness/standalone_server.js";
 import { waitFor } from "../../../harness/waiting.js";
 import { testUser } from "../../../server_harness/instance.js";

@@ -13,17 +13,12 @@ import { VERSION_CODES } from "../../../../../src/features/pooler/service/findin
 import { isPostgresReachable } from "../../../../../src/features/pooler/service/server_probe.js";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../../../src/local_cluster/client.js";
 import { freePorts } from "../../../../../src/local_cluster/free_ports.js";
-import {
-  type BouncerOptions,
-  hostsFile,
-  killChild,
-  prepareBouncer,
-  runBouncer,
-} from "../../../../../src/local_cluster/pgbouncer.js";
+import { hostsFile } from "../../../../../src/local_cluster/pgbouncer.js";
 import { HOST } from "../../../../../src/local_cluster/plan.js";
 import { tempDir } from "../../../../support/temp_dir.js";
 import { fakeSidecar } from "../../../../unit/features/pooler/service/fake_sidecar.js";
 import { HEAL_MS } from "../../../harness/cluster.js";
+import { type BouncerOptions, killChild, prepareBouncer, runBouncer } from "../../../harness/pgbouncer.js";
 import { StandaloneServer } from "../../../harness/standalone_server.js";
 import { waitFor } from "../../../harness/waiting.js";
 import { testUser } from "../../../server_harness/instance.js";

@@ -1,9 +1,10 @@
 import { expect, onTestFinished, type TestContext } from "vitest";
 import type { Policy } from "../../../../../src/core/ruleset/policy.js";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../../../src/local_cluster/client.js";
-import { fetchClusterStatus, type LocalStatus } from "../../../../../src/local_cluster/cluster_status.js";
+import type { LocalStatus } from "../../../../../src/local_cluster/cluster_status.js";
 import { type ClusterPlan, dataNodes, HOST, type NodePlan } from "../../../../../src/local_cluster/plan.js";
 import { HEAL_MS, TestCluster } from "../../../harness/cluster.js";
+import { fetchClusterStatus } from "../../../harness/cluster_status.js";
 import type { CommandResult } from "../../../harness/command.js";
 import { TestNetwork } from "../../../harness/network.js";
 import { dedicatedCluster } from "../../../harness/scenarios.js";

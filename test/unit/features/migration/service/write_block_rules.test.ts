@@ -2,11 +2,11 @@ import { expect, test } from "vitest";
 import {
   type Access,
   type Attempt,
-  applyStep,
   STEPS,
   type StepName,
   turnToEnter,
 } from "../../../../../src/features/migration/decide.js";
+import { applyStep } from "../../../../support/migration_steps.js";
 
 /**
  * Model checks the write block: explores every interleaving of cutover commands, the guard in PostgreSQL and an

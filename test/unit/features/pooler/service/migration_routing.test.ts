@@ -4,7 +4,7 @@ import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { MigrationStatus } from "../../../../../src/core/messages/postgres_facts.js";
 import { type Route, routeDuringMigration } from "../../../../../src/core/view/route.js";
-import { type Access, applyStep, type StepName } from "../../../../../src/features/migration/decide.js";
+import type { Access, StepName } from "../../../../../src/features/migration/decide.js";
 import { STANDALONE_NODE } from "../../../../../src/features/pooler/decide/standalone_source.js";
 import {
   handleRoutingEvent,
@@ -14,6 +14,7 @@ import {
   type RoutingState,
 } from "../../../../../src/features/pooler/decide.js";
 import { hostsText, loadStandaloneSource } from "../../../../../src/features/pooler/service/hosts_file.js";
+import { applyStep } from "../../../../support/migration_steps.js";
 import { tempDir } from "../../../../support/temp_dir.js";
 
 /** The source and target clusters of a migration. The source has the higher term, which must not affect routing. */
