@@ -89,7 +89,7 @@ process.exitCode = await runCli(
     nodeVersion: process.versions.node,
     readNodeFile: async (node, path) => (await import("./sidecar/node/privileges/command.js")).readNodeFile(node, path),
     validateNode: async (node, wholeFile, onUnchecked) =>
-      (await loadValidators()).validateNode(node, wholeFile, undefined, onUnchecked),
+      (await loadValidators()).validateNode(node, { kind: wholeFile ? "whole_file" : "start", onUnchecked }),
   },
   [
     commandModule(["run"], loadRun),

@@ -16,21 +16,26 @@ import { canOpenAs, findUnreadableFiles, resolveNodeUser } from "../../sidecar/n
 import { buildStartOptions } from "../../sidecar/node/start_options.js";
 import { readSettingsCache } from "../settings/cache.js";
 
+/** Receives the parameters and rules that need files which only a clone brings. */
+type OnUnchecked = ((names: readonly string[]) => void) | undefined;
+
+type Purpose =
+  /** Validates the values with which a sidecar would start. */
+  | { readonly kind: "start"; readonly onUnchecked?: OnUnchecked }
+  /** Also validates the values that cluster-wide settings override. `quorate config apply` would use them. */
+  | { readonly kind: "whole_file"; readonly onUnchecked?: OnUnchecked }
+  /** Validates a configuration that is to replace `running`. */
+  | { readonly kind: "reload"; readonly running: NodeConfig };
+
 /**
  * Validates a node's configuration on this host: first that a sidecar started as root can read the TLS files, then that
  * PostgreSQL accepts the settings, combined with the cluster-wide ones that the node has cached.
  * On a data node, permanently drops root privileges, if any.
- * @param wholeFile also validate the values that cluster-wide settings override. `quorate config apply` would use them.
- * @param running the configuration that a reload replaces.
- * @param onUnchecked receives the parameters and rules that need files which only a clone brings.
  * @throws if no PostgreSQL binaries are available.
  */
-export async function validateNode(
-  node: NodeConfig,
-  wholeFile = false,
-  running?: NodeConfig,
-  onUnchecked?: (names: readonly string[]) => void,
-): Promise<readonly Refusal[]> {
+export async function validateNode(node: NodeConfig, purpose: Purpose): Promise<readonly Refusal[]> {
+  const running = purpose.kind === "reload" ? purpose.running : undefined;
+  const onUnchecked = purpose.kind === "reload" ? undefined : purpose.onUnchecked;
   const unreadable = [...(await checkTlsFileAccess(node)), ...(await checkHttpsFiles(node, running))];
   // A witness host may have no PostgreSQL.
   if (unreadable.length > 0 || node.witness) return unreadable;
@@ -47,7 +52,7 @@ export async function validateNode(
       onUnchecked,
     );
   const inEffect = await validate(postgres);
-  const inFile = inEffect.length === 0 && wholeFile && version !== null;
+  const inFile = inEffect.length === 0 && purpose.kind === "whole_file" && version !== null;
   const refused = inFile ? await validate(node.postgres) : inEffect;
   const settings = refused.map((each) =>
     version === null || inFile || valueAt(postgres, each.key) === valueAt(node.postgres, each.key)

@@ -82,7 +82,7 @@ export async function rereadConfiguration({
   if (portError !== null) return refused("configuration_refused", portError, fixHint);
   const problemAt = await loadProblemLocator(file);
   // The hints describe a manual reload.
-  const problems = (await validateNode(node, false, current.node)).map((entry) =>
+  const problems = (await validateNode(node, { kind: "reload", running: current.node })).map((entry) =>
     problemAt(id, entry.key, text === undefined ? `${entry.text}; ${entry.next}` : entry.text),
   );
   if (problems.length > 0) return refused("configuration_refused", problems.map(formatProblem).join("\n"), fixHint);

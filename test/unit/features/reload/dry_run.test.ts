@@ -14,7 +14,7 @@ test("a witness can be reloaded on a host without PostgreSQL", async () => {
   const loaded = await loadConfig({ file, env: {}, secrets: "skip" });
   const witness = loaded.kind === "refused" ? undefined : loaded.config.nodes[2];
   if (witness === undefined) throw new Error(JSON.stringify(loaded));
-  expect(await validateNode(witness)).toEqual([]);
+  expect(await validateNode(witness, { kind: "start" })).toEqual([]);
   expect(await postgresRestartReason(witness)).toBeNull();
 });
 
@@ -42,6 +42,6 @@ test("with an invalid certificate, plain HTTP can be turned on but not off", asy
       ),
     );
   const [optional, required] = [await witness("optional"), await witness("required")];
-  expect(await validateNode(optional, false, required)).toEqual([]);
-  expect(await validateNode(required, false, optional)).toMatchObject([{ code: "file_missing" }]);
+  expect(await validateNode(optional, { kind: "reload", running: required })).toEqual([]);
+  expect(await validateNode(required, { kind: "reload", running: optional })).toMatchObject([{ code: "file_missing" }]);
 });

@@ -75,7 +75,7 @@ describe("paths that the PostgreSQL user cannot read", NEEDS_ROOT, () => {
   it("config check and reload report such a key before a sidecar starts", async () => {
     await keyIn("theirs", 0o755, OTHER);
     await mkdir(at("theirs", "data", "state"), { recursive: true });
-    expect(await validateNode((await nodeOf("theirs")).node)).toMatchObject([
+    expect(await validateNode((await nodeOf("theirs")).node, { kind: "start" })).toMatchObject([
       { code: "tls_file_of_root", key: ["tls", "key"] },
     ]);
   });
