@@ -310,7 +310,7 @@ const MAY_SPAWN = [
   // Processes that exchange messages with their parent.
   "platform/(process/root_shell|scheduling/server_priority)|postgres/clone/base_backup",
   // The daemons of local clusters.
-  "local_cluster/(pgbouncer|sidecars|testing/(pooler|pooler_main|supervisor))",
+  "local_cluster/(sidecars|testing/(pooler|pooler_main|supervisor))",
 ];
 
 module.exports = {
@@ -381,7 +381,7 @@ module.exports = {
       severity: "error",
       // Includes type imports: exempting them would also exempt every cycle that contains one.
       comment: "files in an import cycle cannot be understood separately",
-      from: { path: "^src/" },
+      from: { path: "^(src|bench|tools)/" },
       to: { circular: true },
     },
     {
