@@ -32,8 +32,8 @@ describe("coding conventions", () => {
     expect(findDestructiveAdvice(sources)).toEqual([]);
   }, 60_000);
 
-  // Write `new CodedError(code, reason, { hint })`, and read it with `errorParts`: see src/platform/errors.ts.
-  test("a hint is a field, and is not parsed out of a message", () => {
+  // Write `new Failure(code, reason, { hint })`, or `withHint(reason, hint)` for output: see src/core/failure.ts.
+  test("a hint is a field of the one failure type, not a part of a string", () => {
     expect(findHintsInText(sources)).toEqual([]);
   }, 60_000);
 
