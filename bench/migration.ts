@@ -48,7 +48,7 @@ export async function runMigrationCommand(
   exitCode = 0,
 ): Promise<string> {
   log(`quorate migrate ${commandArgs.join(" ")}`);
-  const args = [quorateCommand(), "move", ...commandArgs, "-c", cluster.paths.config];
+  const args = [quorateCommand(), "migrate", ...commandArgs, "-c", cluster.paths.config];
   const command = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "inherit"], signal });
   const [output, [code]] = await Promise.all([text(command.stdout), once(command, "exit")]);
   if (code !== exitCode)

@@ -35,7 +35,7 @@ export async function forcePromotion(cluster: SiteCluster, load: WriteLoad): Pro
 
   await cluster.untilStatus(cluster.nodesIn("west"), "a blocked election", ({ blocked }) => blocked !== null);
   const giveUpMs = performance.now();
-  const promotion = await forceRemovalShape.parse(await cluster.command("west", "give-up", ...eastIds, "--yes"));
+  const promotion = await forceRemovalShape.parse(await cluster.command("west", "force-remove", ...eastIds, "--yes"));
   const promotedMs = performance.now();
   const missing = await load.missingOn(await cluster.healthyIn("west"));
   const firstMissingMs = performance.timeOrigin + (missing[0]?.atMs ?? Number.NaN);
@@ -46,11 +46,11 @@ export async function forcePromotion(cluster: SiteCluster, load: WriteLoad): Pro
   await cluster.untilStatus(cluster.nodesIn("west"), "the east to be reachable", ({ nodes }) => {
     return eastIds.every((id) => nodes.some((node) => node.id === id && node.reachable));
   });
-  const { rows = [] } = lostShape.parse(await cluster.command("west", "lost", "--rows"));
+  const { rows = [] } = lostShape.parse(await cluster.command("west", "lost-commits", "--rows"));
   const listed = rows.map(({ values }) => Number(values?.n));
 
   const rejoinMs = performance.now();
-  await cluster.command("west", "rejoin", ...eastIds, "--yes");
+  await cluster.command("west", "readmit", ...eastIds, "--yes");
   await cluster.untilStatus(cluster.nodesIn("west"), "the east to rejoin", (status) => {
     return isHealthy(status) && eastIds.every((id) => status.ruleset?.cohort.includes(id));
   });

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { prepareLocalDriftCheck, validateWithPostgres } from "../admin_client/configuration/checks.js";
+import { prepareClusterCheck, validateWithPostgres } from "../admin_client/configuration/checks.js";
 import { versionWarnings } from "../admin_client/configuration/version_warnings.js";
 import { writeLines } from "../admin_client/context.js";
 import { EXIT, type ExitCode } from "../admin_client/errors.js";
@@ -83,7 +83,7 @@ async function checkConfig(context: CliContext, file: string | undefined, option
   const lacking = await hostProblems(config, options.node, context);
   if (lacking.length > 0) return reject(lacking);
   // Read the certificate now: validating the node switches to the PostgreSQL user, who may not have access to it.
-  const fetchLocalDifferences = json ? null : await prepareLocalDriftCheck(context, config);
+  const checkCluster = await prepareClusterCheck(context, config);
   let unchecked = config.nodes;
   let awaitingClone: readonly SkippedCheck[] = [];
   if (options.node !== undefined) {
@@ -99,11 +99,13 @@ async function checkConfig(context: CliContext, file: string | undefined, option
     if (problems !== null && problems.length > 0) return reject(problems);
     if (problems !== null) unchecked = unchecked.filter(({ id }) => id !== selection.node.id);
   }
+  const cluster = await checkCluster();
+  if (cluster.problems.length > 0) return reject(cluster.problems);
   const warnings = [...result.warnings, ...witnessBackupWarnings(config), ...(await versionWarnings(config))];
   const skipped = [...awaitingClone, ...skippedChecks(unchecked)];
-  if (json) writeJson(context.stdout, { ...describeConfig(config, warnings), not_checked: skipped });
-  else writeLines(context.stdout, renderConfig(config, warnings, skipped, options.details === true));
-  for (const text of (await fetchLocalDifferences?.()) ?? []) writeLines(context.stdout, `warning: ${text}`);
+  if (json) return writeJson(context.stdout, { ...describeConfig(config, warnings), not_checked: skipped });
+  writeLines(context.stdout, renderConfig(config, warnings, skipped, options.details === true));
+  for (const text of cluster.warnings) writeLines(context.stdout, `warning: ${text}`);
 }
 
 /** What this host lacks for the selected data node, or by default for one that has its address. */

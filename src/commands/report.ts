@@ -39,7 +39,6 @@ interface ReportOptions {
 export function registerReport(program: Command, context: CliContext): void {
   program
     .command("support-bundle")
-    .alias("report")
     .description("collect status, history, logs and host details for support, without secrets")
     .option("-c, --config <file>", CONFIG_OPTION_HELP)
     .option("--node <id>", "node whose certificate to use; all nodes are queried")

@@ -149,7 +149,7 @@ export interface ClusterConfig {
   readonly declaredNew: boolean;
   /** Empty nodes wait for `quorate adopt --from`. */
   readonly adopt?: boolean;
-  /** Undefined if nothing is automatic, as in the configuration that older sidecars report. */
+  /** Undefined if nothing is automatic. */
   readonly automatic?: AutomaticConfig | undefined;
   /** Undefined outside Kubernetes. */
   readonly kubernetes?: KubernetesConfig | undefined;

@@ -3,9 +3,6 @@
 /** Maximum number of members. With more, the leader would spend most of its time on heartbeats. */
 export const MEMBERS_MAX = 25;
 
-/** Maximum number of members in the earliest versions. */
-export const MEMBERS_MAX_LEGACY = 9;
-
 /** Maximum number of `Recruit` calls of one attempt that wait for this node's position. Each retry adds one. */
 export const PENDING_CALLS_MAX = 16;
 

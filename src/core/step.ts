@@ -102,7 +102,7 @@ import { publishIfChanged } from "./status/publish.js";
 import { trackDurableReads } from "./term/durable_reads.js";
 import { stepDown } from "./term/leadership.js";
 import { exchangeLease } from "./term/lease_deadlines.js";
-import { onFailsafeProof } from "./term/replication_lease.js";
+import { dropHonored, onFailsafeProof } from "./term/replication_lease.js";
 import { observeReceipt, trackReceiver } from "./term/wal_receipt.js";
 import { isProvenMember } from "./view/membership.js";
 import { currentPosition } from "./view/postgres.js";
@@ -214,7 +214,8 @@ function dispatch(ctx: StepContext, event: Event): void {
     case "peer_status":
       return onPeerStatus(ctx, event.peer, event.status);
     case "peer_lost":
-      return markPeerDisconnected(ctx, event.peer, event.reason);
+      if (event.unsupportedVersion !== undefined) dropHonored(ctx, event.peer);
+      return markPeerDisconnected(ctx, event.peer, event.reason, event.unsupportedVersion);
     case "leader_host_probed":
       return onLeaderHostProbed(ctx, event.leader, event.accepted);
     case "successor_reported":

@@ -87,7 +87,6 @@ function send(
           ok: false,
           refused: reply.kind !== "lost",
           reason: reply.reason,
-          unimplemented: reply.unimplemented,
         });
       const decoded = response.decode(reply.bytes);
       if (!decoded.ok) return resolve({ ok: false, refused: true, reason: decoded.reason });

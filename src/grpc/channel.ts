@@ -110,8 +110,10 @@ export interface Failure {
   readonly reason: string;
   /** The server does not implement the RPC: it runs an older version, or is not a sidecar. */
   readonly unimplemented?: true | undefined;
-  /** The client may not send this request, so it was not executed. Sidecars before 0.7.0 do not report this. */
+  /** The client may not send this request, so it was not executed. */
   readonly denied?: true | undefined;
+  /** The server runs this version of Quorate, which is too old. */
+  readonly unsupportedVersion?: string | undefined;
 }
 
 const UNIMPLEMENTED_MESSAGE = "request not supported: the server runs an older Quorate version or is not a sidecar";
@@ -147,8 +149,9 @@ export function failure(code: status | undefined, details: string | undefined): 
  * appears lost, when the connection closes before either side has seen a certificate. Reporting that would make the two
  * messages alternate forever.
  */
-export function isNewFailure({ kind, reason }: Failure, reported: Failure | null): boolean {
+export function isNewFailure({ kind, reason, unsupportedVersion }: Failure, reported: Failure | null): boolean {
   if (reported === null) return true;
+  if (unsupportedVersion !== undefined) return unsupportedVersion !== reported.unsupportedVersion;
   if (kind === "untrusted") return reported.kind !== "untrusted" || reported.reason !== reason;
   return kind !== reported.kind && !(kind === "lost" && reported.kind === "untrusted");
 }

@@ -9,8 +9,8 @@ export interface ProtocolRange {
   readonly max: number;
 }
 
-/** The protocol versions that this build supports. */
-export const PROTOCOL: ProtocolRange = Object.freeze({ min: 1, max: 1 });
+/** The protocol versions that this build supports. 0.8.0 announces only 1, like the releases before it. */
+export const PROTOCOL: ProtocolRange = Object.freeze({ min: 1, max: 2 });
 
 export interface Envelope {
   readonly cluster: string;

@@ -347,7 +347,7 @@ export class PeerLink {
   /** Enters `waiting`, and schedules the next attempt. */
   private handleFailure(cause: Failure): void {
     // The cached IP address may now belong to another server. Then only the host name leads to the peer.
-    const wrongServer = this.byIp && !this.isUp && cause.kind !== "lost";
+    const wrongServer = this.byIp && !this.isUp && cause.kind !== "lost" && cause.unsupportedVersion === undefined;
     if (wrongServer) this.lastContact = null;
     const failure: Failure = wrongServer ? { kind: "lost", reason: cause.reason } : cause;
     this.stopTimer();

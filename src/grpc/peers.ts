@@ -3,6 +3,12 @@ import type { Request } from "../core/messages/effects.js";
 import type { Unreachable } from "../core/messages/events.js";
 import type { NodeStatus, Refusal, Sender } from "../core/messages/nodes.js";
 import type { Credentials, Deliver } from "../core/ports.js";
+import {
+  describeUnsupportedVersion,
+  isUnsupportedVersion,
+  UNREPORTED_VERSION,
+  UPGRADE_HINT,
+} from "../core/releases.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
 import { memberOf } from "../core/ruleset/ruleset.js";
 import { TERM_NONE } from "../core/wal/position.js";
@@ -53,6 +59,8 @@ export class Peers {
   private readonly links = new Map<NodeId, PeerLink>();
   /** Peers whose address was learned only from other nodes. */
   private readonly learnedIndirectly = new Set<NodeId>();
+  /** The version of each peer whose last status came from a release that is too old. */
+  private readonly unsupported = new Map<NodeId, string>();
   private closed = false;
 
   constructor(private readonly options: PeersOptions) {
@@ -112,6 +120,12 @@ export class Peers {
     return this.links.get(peer)?.reachedAt ?? null;
   }
 
+  /** Why no request is sent to this peer or accepted from it. Null also before its first status. */
+  whyUnsupported(peer: NodeId): string | null {
+    const version = this.unsupported.get(peer);
+    return version === undefined ? null : `${describeUnsupportedVersion(peer, version)}. Hint: ${UPGRADE_HINT}`;
+  }
+
   private hasCapacity(): boolean {
     return !this.closed && this.links.size < WIRE_LIMITS.members;
   }
@@ -169,8 +183,10 @@ export class Peers {
   ): void {
     assert(to !== this.options.self, `${to} must not send a request to itself; the main loop handles those`);
     const link = this.links.get(to);
-    if (link === undefined) {
-      const reason = `address of ${to} is unknown; add the node to the configuration of ${this.options.self}`;
+    const unsupported = this.whyUnsupported(to);
+    if (link === undefined || unsupported !== null) {
+      const reason =
+        unsupported ?? `address of ${to} is unknown; add the node to the configuration of ${this.options.self}`;
       // Deliver the result asynchronously, because the main loop is in the middle of a step.
       setImmediate(() => {
         if (!this.closed) done({ ok: "unreachable", reason });
@@ -210,9 +226,10 @@ export class Peers {
       read: (bytes) => this.readStatus(peer.id, bytes),
       status: (status) => deliver({ kind: "peer_status", peer: peer.id, status }),
       addressChanged: () => this.options.addressChanged(peer.id),
-      lost: ({ kind, reason }) => {
+      lost: ({ kind, reason, unsupportedVersion }) => {
         const fields = { peer: peer.id, reason };
-        if (kind === "refused")
+        if (unsupportedVersion !== undefined) log.warn(fields, `${peer.id} is treated as unreachable: ${reason}`);
+        else if (kind === "refused")
           log.warn(fields, `${peer.id} rejected the connection from this node, so its status is unknown`);
         else if (kind === "untrusted")
           log.warn(
@@ -220,7 +237,8 @@ export class Peers {
             `could not establish a trusted connection to ${peer.id}. Hint: check the TLS certificates of both nodes.`,
           );
         else log.info(fields, `not receiving status updates from ${peer.id}`);
-        deliver({ kind: "peer_lost", peer: peer.id, reason, refused: kind === "refused" });
+        const version = unsupportedVersion === undefined ? {} : { unsupportedVersion };
+        deliver({ kind: "peer_lost", peer: peer.id, reason, refused: kind === "refused", ...version });
       },
     });
   }
@@ -233,6 +251,11 @@ export class Peers {
     if (problem !== undefined) return { ok: false, kind: "refused", reason: problem };
     const { status } = body;
     if (status.node !== peer) return { ok: false, kind: "lost", reason: `${peer} sent the status of ${status.node}` };
+    const version = status.facts.quorateVersion ?? UNREPORTED_VERSION;
+    if (isUnsupportedVersion(version)) this.unsupported.set(peer, version);
+    else this.unsupported.delete(peer);
+    const reason = this.whyUnsupported(peer);
+    if (reason !== null) return { ok: false, kind: "refused", reason, unsupportedVersion: version };
     this.learnAddresses(body);
     return { ok: true, status };
   }

@@ -159,11 +159,5 @@ export class RouteClient {
 function ended(code: status, details: string): Failure {
   if (code === status.OK)
     return { kind: "lost", reason: "the sidecar closed the connection, probably because it is shutting down" };
-  const cause = failure(code, details);
-  return cause.unimplemented
-    ? {
-        kind: "refused",
-        reason: "the sidecar runs an older Quorate version without pooler support. Hint: upgrade Quorate on that node.",
-      }
-    : cause;
+  return failure(code, details);
 }

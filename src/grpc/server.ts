@@ -65,6 +65,8 @@ export interface PeerServerOptions {
   readonly rpcs: readonly JsonHandler[];
   readonly settings: SettingsService | undefined;
   readonly deliver: Deliver;
+  /** Why the requests of this peer are rejected, or null. It may still subscribe, which shows where it can be reached. */
+  readonly whyUnsupported: (peer: NodeId) => string | null;
   /** Called when a peer subscribes, with its advertised address if any, so that this node can connect back. */
   readonly watched: (peer: NodeId, by: WatchingNode) => void;
   /** Called whenever the set of nodes with duplicate instances changes. */
@@ -244,6 +246,8 @@ export class PeerServer {
     return (call, answer) => {
       const admitted = this.admit(call, read(call.request));
       if (!admitted.ok) return answer(admitted.fault);
+      const unsupported = this.options.whyUnsupported(admitted.from.node);
+      if (unsupported !== null) return answer({ code: status.FAILED_PRECONDITION, details: unsupported });
       this.registerCall(call, answer, (id) => admitted.body(this.options.deliver, id, admitted.from));
     };
   }

@@ -119,6 +119,7 @@ export function createTransport(options: TransportOptions): Transport {
     reload,
     settings: options.settings,
     deliver,
+    whyUnsupported: (peer) => peers.whyUnsupported(peer),
     watched: (peer, caller) => peers.watchedBy(peer, caller),
     onDuplicates: (nodes) => options.onDuplicates?.(nodes),
     poolers: (poolers) => options.poolers?.(poolers),

@@ -83,11 +83,11 @@ const repositoryStatus = z.looseObject({
   overdue: z.boolean(),
   /** Whether the responding node reports that the last backup or expiration failed, is damaged, or precedes a gap. */
   failing: z.boolean(),
-  /** Since 0.4.0: the failed backup that no later one has made up for. Absent if there is none. */
+  /** The failed backup that no later one has made up for. Absent if there is none. */
   last_failure: backupFailureShape.optional(),
   /** Whether the last verification on the responding node failed, and no full backup has been taken since. */
   verification_failed: z.boolean(),
-  /** Since 0.5.0: the last test restore that passed, on any node. Its backup may have expired. */
+  /** The last test restore that passed, on any node. Its backup may have expired. */
   last_verified: z.looseObject({ label: z.string(), at: time, took_ms: count, age_ms: count }).nullable().optional(),
   /** Since 0.5.0, and only with `schedule.verify` and a backup. The time is in the past while a test restore is due. */
   next_verification: z.looseObject({ at: time, overdue: z.boolean() }).optional(),

@@ -1,7 +1,7 @@
 import * as z from "zod";
 import { parts } from "./parts.js";
 
-/** How a sidecar is protected from the load on its host. Since 0.7.0. */
+/** How a sidecar is protected from the load on its host. */
 export const hostShape = z.looseObject({
   node: parts.id,
   /**

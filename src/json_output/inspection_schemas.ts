@@ -35,7 +35,7 @@ export const historyShape = z.looseObject({
       /** False if the WAL does not prove that the leader was established. */
       established: z.boolean(),
       cause: z.string(),
-      /** Why this node was chosen, or null if unknown. Absent in responses from older versions. */
+      /** Why this node was chosen, or null if unknown. */
       chosen: z.string().nullable().optional(),
       /**
        * Whether this term bootstrapped the cluster. Null, like the following fields through `phases`, if the leader
@@ -62,7 +62,7 @@ export const historyShape = z.looseObject({
       ),
     }),
   ),
-  /** Write outages, oldest first. Sidecars send them since 0.4.0. */
+  /** Write outages, oldest first. */
   outages: z
     .array(
       z.object({
@@ -81,7 +81,7 @@ export const historyShape = z.looseObject({
       }),
     )
     .optional(),
-  /** The nodes whose WAL a later timeline lacked, oldest first. Sidecars send them since 0.4.0. */
+  /** The nodes whose WAL a later timeline lacked, oldest first. */
   diverged_wal: z
     .array(
       z.object({
@@ -95,7 +95,7 @@ export const historyShape = z.looseObject({
       }),
     )
     .optional(),
-  /** The logical slots that leader changes have lost, oldest first. Absent if there was none, and before 0.8.0. */
+  /** The logical slots that leader changes have lost, oldest first. Absent if there was none. */
   lost_slots: z
     .array(
       z.object({
@@ -147,7 +147,7 @@ export const explainShape = z.looseObject({
   next_step: z.string().nullable(),
   /** Display text that names the nodes with the data. Present only if the cluster has a witness. */
   copies: z.string().optional(),
-  /** Display text that names the nodes that could take over, and what the others would lose. Since 0.4.0. */
+  /** Display text that names the nodes that could take over, and what the others would lose. */
   successors: z.string().optional(),
   /** Sets of nodes whose failure is tolerated, either without interrupting writes or with a failover. */
   may_die: z.looseObject({ without_pause: z.array(z.array(id)), with_failover: z.array(z.array(id)) }),
@@ -196,13 +196,13 @@ export const configurationShape = z.looseObject({
   read_at: z.iso.datetime(),
   /** Whether the file has changed since it was loaded. Null if the sidecar cannot read it. */
   changed_since: z.boolean().nullable(),
-  /** The last reload that failed since then. Absent in older versions. */
+  /** The last reload that failed since then. */
   reload_failed: z.looseObject({ at: z.iso.datetime(), reason: z.string() }).nullish(),
-  /** Identifies the content of the file. Null if the sidecar does not run with it. Absent in older versions. */
+  /** Identifies the content of the file. Null if the sidecar does not run with it. */
   file_digest: z.string().nullish(),
-  /** Since 0.8.0: the node's `timings.detect` in the file as it is now. Absent if the file is unreadable or invalid. */
+  /** The node's `timings.detect` in the file as it is now. Absent if the file is unreadable or invalid. */
   file_detect_ms: z.number().optional(),
-  /** The file's top-level block as cluster-wide settings, and what cannot be part of them. Absent in older versions. */
+  /** The file's top-level block as cluster-wide settings, and what cannot be part of them. */
   cluster_settings: z.looseObject({ document: settingsDocumentShape, left_out: z.array(z.string()) }).optional(),
   values: z.record(z.string(), z.unknown()),
 });

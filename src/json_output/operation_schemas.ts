@@ -93,7 +93,7 @@ export const cancelShape = z.looseObject({
   orders: z.array(
     z.looseObject({ node: id, order: z.string(), taken_back: z.boolean(), reason: z.string().nullable() }),
   ),
-  /** Since 0.3.0: the jobs that continue because `--job` did not name them. Absent if there are none. */
+  /** The jobs that continue because `--job` did not name them. Absent if there are none. */
   other_jobs: z.array(z.looseObject({ node: id, job: z.string(), order: z.string() })).optional(),
   failed: z.array(z.looseObject({ node: id, reason: z.string() })),
 });

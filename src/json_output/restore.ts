@@ -26,7 +26,7 @@ export const restoreShape = z.looseObject({
       target: targetShape,
       timeline: z.int(),
       backup: z.string(),
-      /** Since 0.4.0: the configuration section that names the repository. */
+      /** The configuration section that names the repository. */
       source: z.string().optional(),
       size_bytes: z.number(),
       recoverable_from: z.string(),

@@ -8,7 +8,7 @@ import { standbyCacheShape } from "./standby_cache.js";
 
 /**
  * The JSON output that scripts and dashboards can rely on. Fields may be added, but are never renamed or removed. Null
- * means unknown or not yet available. Optional fields are absent in responses from older sidecars.
+ * means unknown or not yet available. Optional fields may be absent, as in the status when no sidecar responds.
  */
 
 const { id, lsn, count, ms } = parts;
@@ -32,9 +32,9 @@ export const versionShape = z.looseObject({
   schema: z.literal("quorate.version/1"),
   version: z.string(),
   node: z.string(),
-  /** The full hash of the commit that was built, or null if unknown. Since 0.4.0. */
+  /** The full hash of the commit that was built, or null if unknown. */
   commit: z.string().nullable().optional(),
-  /** Whether the sources differed from that commit, or null if the build could not check. Since 0.4.0. */
+  /** Whether the sources differed from that commit, or null if the build could not check. */
   modified: z.boolean().nullable().optional(),
 });
 
@@ -70,7 +70,7 @@ export const configShape = z.discriminatedUnion("ok", [
         }),
       )
       .optional(),
-    /** Since 0.5.0: the checks that still need `--node` on the hosts of these nodes. */
+    /** The checks that still need `--node` on the hosts of these nodes. */
     not_checked: z.array(z.looseObject({ code: z.string(), text: z.string(), nodes: z.array(id) })).optional(),
     insecure: z.boolean(),
     /** True if the cluster has been bootstrapped and no node may bootstrap another. */
@@ -112,13 +112,13 @@ const statusNode = z.looseObject({
   postgres: z.enum(["running", "starting", "stopped", "cloning", "rewinding", "failed"]).nullable(),
   version: z.string().nullable(),
   /**
-   * The version of Quorate that the node last reported, or null if unknown. Since 0.2.0. `version` is the PostgreSQL
+   * The version of Quorate that the node last reported, or null if unknown. `version` is the PostgreSQL
    * version.
    */
   quorate_version: z.string().nullable().optional(),
   /**
    * How other nodes verify this node's server: `ca_and_channel_binding`, `ca`, `channel_binding`, `unverified`, `off`
-   * (no TLS) or `unknown`. Null without `tls`, and if the node is unreachable or runs 0.1.0.
+   * (no TLS) or `unknown`. Null without `tls`, and if the node is unreachable.
    */
   replication_tls: z.string().nullable().optional(),
   /** Whether TLS is required between the leader and this node; for the leader, whether it offers TLS. Null if unknown. */
@@ -141,7 +141,7 @@ const statusNode = z.looseObject({
   apply_delay_ms: ms.optional(),
   /**
    * Whether the node's server is known to run with a tested commit guard. Absent if the guard is neither loaded nor
-   * enabled. Since 0.3.0.
+   * enabled.
    */
   commit_guard: z.boolean().optional(),
   /** The leader or relay from which the node is streaming. Null if it is not streaming. */
@@ -172,15 +172,15 @@ const statusNode = z.looseObject({
     .array(z.looseObject({ code: z.string(), text: z.string(), next: z.string() }))
     .nullable()
     .optional(),
-  /** Whether the node reports corrupt pages, a missing disk or a failing start. Null if unknown. Since 0.3.0. */
+  /** Whether the node reports corrupt pages, a missing disk or a failing start. Null if unknown. */
   data_suspect: z.boolean().nullable().optional(),
-  /** Whether this follower streams from the leader and counts toward its quorum, also during crash recovery. Since 0.4.0. */
+  /** Whether this follower streams from the leader and counts toward its quorum, also during crash recovery. */
   acknowledges_commits: z.boolean().optional(),
-  /** Whether this follower is an eligible voter that streams and has no long replay to finish. Since 0.4.0. */
+  /** Whether this follower is an eligible voter that streams and has no long replay to finish. */
   promotable: z.boolean().optional(),
   /**
    * Whether the node could take over: `ready`, `behind`, `unfit` or `unchecked`. The effect of a risk is `corruption`,
-   * `errors`, `loss`, `delay` or `none`. Null for a witness, and if unknown. Since 0.4.0.
+   * `errors`, `loss`, `delay` or `none`. Null for a witness, and if unknown.
    */
   takeover: z
     .looseObject({
@@ -227,7 +227,7 @@ export const statusShape = z.looseObject({
   established: z.boolean(),
   /** Present in the status of an established leader while its client access is closed. */
   rejects_clients: z.boolean().optional(),
-  /** Present while a primary serves although its sidecar does not respond. Since 0.7.0. */
+  /** Present while a primary serves although its sidecar does not respond. */
   unsupervised: z
     .object({
       node: id,
@@ -246,7 +246,6 @@ export const statusShape = z.looseObject({
       policy,
       /** The members. */
       cohort: z.array(id),
-      /** Absent in responses from older versions. */
       members: z.array(member).optional(),
       regions: regionsShape.optional(),
       /** Whether the policy gives durable reads on all standbys, only on some or under some leaders, or on none. */
@@ -259,7 +258,7 @@ export const statusShape = z.looseObject({
   forced_removal: z
     .looseObject({ term: count, nodes: z.array(id), branch_timeline: count.nullable(), branch_lsn: lsn.nullable() })
     .optional(),
-  /** The term of the last attempt to restore, or 0. Null unless a leader reports it. Since 0.3.0. */
+  /** The term of the last attempt to restore, or 0. Null unless a leader reports it. */
   restore_term: count.nullable().optional(),
   enforced_by: z.enum(["native", "relay"]).nullable(),
   /** Sets of nodes. The cluster recovers automatically from the loss of any one set. */
@@ -307,7 +306,7 @@ export const statusShape = z.looseObject({
         left_ms: ms.nullable(),
         /** Whether `quorate cancel` can still cancel it. */
         cancellable: z.boolean(),
-        /** Since 0.3.0: the id of a job, such as a backup, for `quorate cancel --job`. `waits_for` is its progress. */
+        /** The id of a job, such as a backup, for `quorate cancel --job`. `waits_for` is its progress. */
         job: z.string().optional(),
       }),
     )
@@ -338,7 +337,7 @@ export const statusShape = z.looseObject({
       id: count,
       parent: count.nullable(),
       switch_lsn: lsn.nullable(),
-      /** The earlier timelines, oldest first and at most the last 100. Since 0.3.0. */
+      /** The earlier timelines, oldest first and at most the last 100. */
       ancestors: z.array(z.looseObject({ id: count, end_lsn: lsn })).optional(),
     })
     .nullable()

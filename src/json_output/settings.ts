@@ -84,7 +84,7 @@ export const settingsChangeShape = z.looseObject({
   /** When that version is rolled back unless it is confirmed. */
   confirm_by: z.string().nullable(),
   changes: changes.nullable(),
-  /** The proposal of `config tune`. Since 0.7.0. */
+  /** The proposal of `config tune`. */
   tuning: tuning.optional(),
   validations: z.array(validation),
   /** Data nodes that could not validate the change. */

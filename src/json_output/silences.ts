@@ -6,7 +6,7 @@ const { id, ms } = parts;
 /** The longest one of each day (UTC) that had any, oldest first. `at` is its start. */
 const daily = z.array(z.object({ at: z.iso.datetime(), duration_ms: ms }));
 
-/** The key `silences` of `quorate explain` and `quorate adopt --dry-run`. Since 0.6.0. */
+/** The key `silences` of `quorate explain` and `quorate adopt --dry-run`. */
 export const silencesShape = z.object({
   /** The lowest `timings.detect` of the running sidecars. */
   detect_ms: ms,
@@ -23,7 +23,7 @@ export const silencesShape = z.object({
       disk_stalls: daily,
     }),
   ),
-  /** The nodes whose records are missing, because their sidecars did not respond or are older than 0.6.0. */
+  /** The nodes whose records are missing, because their sidecars did not respond. */
   unavailable: z.array(id),
 });
 

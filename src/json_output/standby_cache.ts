@@ -1,7 +1,7 @@
 import * as z from "zod";
 import { parts } from "./parts.js";
 
-/** How much of the primary's hot data a standby has read into the kernel's cache. Since 0.6.0. */
+/** How much of the primary's hot data a standby has read into the kernel's cache. */
 export const standbyCacheShape = z.looseObject({
   node: parts.id,
   /**

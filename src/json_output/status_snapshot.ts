@@ -2,7 +2,7 @@
 
 import { lookUp } from "../core/lookup.js";
 import { isGuardInactive } from "../core/messages/commit_guard.js";
-import { type NodeStatus, UNREPORTED_VERSION } from "../core/messages/nodes.js";
+import type { NodeStatus } from "../core/messages/nodes.js";
 import { isLowOnDiskSpace } from "../core/messages/postgres_facts.js";
 import { isStuck, ownRisks, risksOfSuccessor } from "../core/messages/takeover.js";
 import { strandedWitnesses } from "../core/proposal/catch_up.js";
@@ -107,7 +107,7 @@ export function buildSnapshot(state: State, options: SnapshotOptions, rates: Rep
     nodes: addresses.map((address) => nodeJson(state, address, observed, leader, effective, rates)),
     timeline: timelineJson(state, leader),
     ...forcedRemovalJson(leader ?? statusOf(state)),
-    restore_term: leader?.restoreTerm === undefined ? null : Number(leader.restoreTerm),
+    restore_term: leader === null ? null : Number(leader.restoreTerm),
     ...backupJson(options),
     ...restoredCopiesJson(state.config.self, options),
     ...standbyCachesJson(options),
@@ -330,7 +330,8 @@ function nodeJson(
     // The PostgreSQL state of an unreachable node is unknown.
     postgres: reachable ? (status?.postgres ?? null) : null,
     version: status?.facts.postgresVersion ?? null,
-    quorate_version: status === null ? null : (status.facts.quorateVersion ?? UNREPORTED_VERSION),
+    quorate_version:
+      lookUp(state.volatile.peers, address.id)?.unsupportedVersion ?? status?.facts.quorateVersion ?? null,
     ...(status?.facts.commitGuard === undefined ? {} : { commit_guard: reachable && status.facts.commitGuard }),
     host: status?.facts.host ?? address.host,
     port: status?.facts.postgresPort ?? address.postgresPort,

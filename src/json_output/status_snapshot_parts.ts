@@ -14,7 +14,6 @@ import { ruleDriftProblems } from "../core/status/rule_drift.js";
 import { leaseOf } from "../core/term/lease_deadlines.js";
 import { activeAdminRequests } from "../core/view/active_requests.js";
 import { pathProblems } from "../core/view/client_path.js";
-import { interlocksOf } from "../core/view/interlocks.js";
 import { areSettingsChecked } from "../core/view/postgres.js";
 import { reportsRecovery } from "../core/view/without_sql.js";
 import { formatLsn } from "../core/wal/lsn.js";
@@ -108,7 +107,7 @@ export function problemsJson(status: NodeStatus | null, reachable: readonly Node
   return {
     troubles: problems.map((problem) => ({ ...problem })),
     data_suspect:
-      reachable.flatMap(corruptSourcesOf).includes(status.node) || (interlocksOf(status).isDataSuspect ?? null),
+      reachable.flatMap(corruptSourcesOf).includes(status.node) || (status.interlocks.isDataSuspect ?? null),
   };
 }
 
@@ -120,7 +119,7 @@ export function findingsJson(status: NodeStatus | null) {
   };
 }
 
-/** Null for a witness, an unreachable node, and a sidecar before 0.4.0. */
+/** Null for a witness and an unreachable node. */
 export function takeoverJson(status: NodeStatus | null, leader: NodeStatus | null) {
   if (status?.takeover === undefined) return null;
   const isUnfit = risksOfSuccessor(status, status.node === leader?.node ? null : leader).length > 0;

@@ -10,7 +10,7 @@ export type JsonFile<T> =
   | { readonly kind: "missing"; readonly value: null }
   | { readonly kind: "damaged"; readonly value: null; readonly reason: string };
 
-/** The first key, and the text that it covers. Versions up to 0.3.0 ignore the key, and drop it when they write. */
+/** The first key, and the text that it covers. */
 const CHECKSUM = /^\{"checksum":"([^"]*)",(.*)$/s;
 
 function digest(text: string): string {

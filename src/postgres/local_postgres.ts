@@ -95,7 +95,7 @@ export class LocalPostgres implements PostgresPort {
   readonly restoreHost: RestoreHost;
   readonly times: ServerTimesReader;
   private readonly queue = new SerialQueue<() => Promise<void>>((execute) =>
-    this.deciding.then(() => Promise.all([this.fencing, this.lifecycle.reattaching])).then(execute),
+    this.deciding.then(() => this.fencing).then(execute),
   );
   /**
    * Turns fencing into a clean stop. The core always fences at shutdown, because it cannot determine how much time is

@@ -16,7 +16,6 @@ import { streamWal, WAL_REMOVED } from "../postgres/wal_stream/stream.js";
 import type { WitnessOptions } from "./options.js";
 import { WalStore } from "./wal_store.js";
 
-/** A leader of an older version never writes the ruleset message. */
 const RULESET_TIMEOUT_MS = 30_000;
 
 export interface WalCloneOptions {
@@ -83,10 +82,7 @@ async function streamUntilComplete(
   signal.throwIfAborted();
   if (isComplete()) return;
   if (wal.flushedTo >= end)
-    throw new Error(
-      `no ruleset message (members and durability policy) received in the WAL of leader ${leader}, which runs an ` +
-        "older version of Quorate. Hint: upgrade that node.",
-    );
+    throw new Error(`no ruleset message (members and durability policy) received in the WAL of leader ${leader}`);
   throw new Error(`replication connection to ${leader} closed at ${formatLsn(wal.flushedTo)}`);
 }
 

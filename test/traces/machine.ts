@@ -65,6 +65,4 @@ export interface Machine {
   observedMs?: number;
   /** The location of `data_dir`. */
   place: string;
-  /** The sidecar is an older version that accepts only simple node names. */
-  earlier?: true;
 }

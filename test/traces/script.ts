@@ -131,7 +131,6 @@ import { retentionText } from "./witness.js";
  *   takeover                                   print the assessment that each node publishes
  *   cannot-follow N A B                        N reports that the servers of A and B reject its connections
  *   setting N NAME FROM TO · setting N none    a setting of N requires a restart; no setting does
- *   earlier-version N...                       before `start`: accept only the names and rulesets of old versions
  *   receive-record N A                         the held catch-up of N receives one more record from A
  *   busy N on|off                              disk I/O keeps N from receiving WAL (use with `hold lag`)
  *   new-password N                             the passwords on N have changed
@@ -366,9 +365,6 @@ export class Script {
         return world.print(problemsLine(first()));
       case "only-copy":
         return declareOnlyInstance(first());
-      case "earlier-version":
-        for (const id of args) world.machine(id).earlier = true;
-        return;
       case "delayed":
         first().postgres.isDelayed = true;
         return;

@@ -11,6 +11,7 @@ import type { Lsn } from "../../src/core/wal/lsn.js";
 import type { Term } from "../../src/core/wal/position.js";
 import { Loop } from "../../src/sidecar/event_loop/loop.js";
 import type { Recorder } from "../../src/sidecar/event_loop/record.js";
+import { dropImpossiblePromise } from "../../src/sidecar/state_files/migrate.js";
 import type { CallKind } from "../unit/sidecar/event_loop/call_kinds.js";
 import { releaseCommits } from "./clients.js";
 import type { Call } from "./fault_injection.js";
@@ -26,7 +27,7 @@ import { streamFromRelay } from "./relay.js";
 import { executeAction } from "./restore.js";
 import { configOf, DETECT_MS } from "./sidecar_config.js";
 import { portsOf } from "./sidecar_ports.js";
-import { asEarlierVersion, isEqual } from "./statuses.js";
+import { isEqual } from "./statuses.js";
 import { unmanagedReport } from "./unmanaged.js";
 
 const STEPS_MAX = 20_000;
@@ -128,7 +129,12 @@ export class ScriptedCluster {
     );
     const onDisk = this.durableOf(machine);
     if (onDisk.location === undefined || !onDisk.hadData) machine.disk = { ...onDisk, location: machine.place };
-    const state = initialState(config, this.durableOf(machine), data, this.clock.nowMs * machine.clockRate);
+    const state = initialState(
+      config,
+      dropImpossiblePromise(this.durableOf(machine)),
+      data,
+      this.clock.nowMs * machine.clockRate,
+    );
     machine.loop = new Loop(state, portsOf(this, machine), this.recorderOf(state));
     machine.loop.start(found);
   }
@@ -271,9 +277,9 @@ export class ScriptedCluster {
 
   private broadcastStatus(heartbeat: boolean): boolean {
     let spread = false;
-    for (const { id, loop, frozen, earlier } of this.machines.values()) {
+    for (const { id, loop, frozen } of this.machines.values()) {
       if (loop === null || frozen) continue;
-      const status = earlier ? asEarlierVersion(statusOf(loop.state)) : statusOf(loop.state);
+      const status = statusOf(loop.state);
       for (const { id: to, loop: receiver, frozen: receiverFrozen } of this.machines.values()) {
         const link = `${id}->${to}`;
         if (

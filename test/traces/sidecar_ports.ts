@@ -52,10 +52,7 @@ export function portsOf(world: ScriptedCluster, machine: Machine): Ports {
       },
     },
     transport: {
-      send: ({ kind, to, request }) => {
-        const { acceptsUnreplayed: _, ...earlier } = { acceptsUnreplayed: true, ...request };
-        world.send(id, to, CALL_OF[kind], machine.earlier ? earlier : request);
-      },
+      send: ({ kind, to, request }) => world.send(id, to, CALL_OF[kind], request),
       answer: (reply) => {
         const { call } = reply;
         switch (reply.kind) {

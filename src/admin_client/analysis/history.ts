@@ -1,7 +1,6 @@
 /** Fetches the leadership history from the sidecars. */
 
 import type { ClusterConfig } from "../../config/cluster_config.js";
-import { listOutages } from "../../core/status/outages.js";
 import { fetchHistory } from "../../grpc/admin_client.js";
 import { type ExplainJson, type HistoryJson, historyShape } from "../../json_output/inspection_schemas.js";
 import type { TlsMaterial } from "../../platform/tls/material.js";
@@ -65,10 +64,8 @@ export function newestHistory(histories: readonly HistoryJson[]): HistoryJson | 
   return ranked[0]?.history ?? null;
 }
 
-/** A sidecar before 0.4.0 reports no outages, so the duration of each leader change is unknown. */
-export function outagesOf({ terms, outages }: HistoryJson): NonNullable<HistoryJson["outages"]> {
-  const starts = terms.map(({ term, at }) => ({ term, atMs: Date.parse(at) }));
-  return outages ?? listOutages(starts, []);
+export function outagesOf({ outages = [] }: HistoryJson): NonNullable<HistoryJson["outages"]> {
+  return outages;
 }
 
 const ELECTION_FETCH_TIMEOUT_MS = 2000;

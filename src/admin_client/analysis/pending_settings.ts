@@ -1,4 +1,4 @@
-/** Formats the pending restarts and problems in a status. Older sidecars do not report them. */
+/** Formats the pending restarts and problems in a status. */
 
 import { requiresPrimaryFirst } from "../../core/messages/postgres_facts.js";
 import { isOnlyWarning, misroutesClients } from "../../core/messages/status_codes.js";

@@ -33,7 +33,7 @@ function describeWalGap(nodes: StatusJson["nodes"]): string {
 
 const CANCEL_COMMAND = "quorate cancel";
 
-/** One line per request in progress. Older sidecars do not report them. */
+/** One line per request in progress. */
 export function adminRequestLines({ orders }: StatusJson): string[] {
   return (orders ?? []).map(({ node, order, waits_for, left_ms, cancellable, job }) => {
     const command = job === undefined ? CANCEL_COMMAND : `${CANCEL_COMMAND} --job ${job}`;

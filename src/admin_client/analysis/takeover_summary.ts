@@ -54,7 +54,6 @@ export function describeUnloggedTables({ nodes, leader }: StatusJson): string[] 
   return [`${leader} has ${what} with rows that a failover or switchover loses: unlogged tables are not replicated`];
 }
 
-/** Not problems of a node, because older versions would regard an unknown problem as degraded. */
 export function takeoverWarnings(status: StatusJson): string[] {
   const leader = status.nodes.find(({ id }) => id === status.leader);
   const older = status.nodes.filter(({ takeover }) =>

@@ -3,8 +3,7 @@
 import { existsSync } from "node:fs";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { isLoopback, isOnThisHost } from "../../config/hosts.js";
-import { olderSidecarWarnings, replicationLeaseWarnings } from "../../config/version_requirements.js";
-import { UNREPORTED_VERSION } from "../../core/messages/nodes.js";
+import { describeUnsupportedVersion, UPGRADE_HINT } from "../../core/releases.js";
 import type { StatusJson } from "../../json_output/schemas.js";
 import { inKubernetes } from "../../platform/deployment.js";
 import { describeSlowLookups, hostResolver, SLOW_DNS_HINT } from "../../platform/host_resolver.js";
@@ -13,7 +12,12 @@ import { describeUpcomingExpiry, renewalHint } from "../../platform/tls/material
 import { rulesetDriftWarnings } from "../configuration/checks.js";
 import type { AdminContext } from "../context.js";
 import { invocationCommand } from "../context.js";
-import { mostCurrentStatus, type StatusResponse, unreachableStatus } from "../sidecars/status_query.js";
+import {
+  mostCurrentStatus,
+  type StatusResponse,
+  unreachableStatus,
+  unsupportedNodes,
+} from "../sidecars/status_query.js";
 import { homeWarnings } from "./home_region.js";
 import { standbyCaches } from "./standby_caches.js";
 import { takeoverWarnings } from "./takeover_summary.js";
@@ -30,7 +34,11 @@ export function statusWithWarnings(
   const copies = responses.flatMap((response) => response.status?.restored_copies ?? []);
   const caches = standbyCaches(responses);
   const hosts = responses.flatMap((response) => response.status?.hosts ?? []);
-  const nodes = status.nodes.map((node) => ({ ...node, quorate_version: quorateVersionOf(node, responses) }));
+  const unsupported = unsupportedNodes(responses);
+  const nodes = status.nodes.map((node) => ({
+    ...node,
+    quorate_version: unsupported.find(({ id }) => id === node.id)?.version ?? node.quorate_version ?? null,
+  }));
   return {
     ...status,
     restored_copies: copies.length === 0 ? undefined : copies,
@@ -39,11 +47,10 @@ export function statusWithWarnings(
     nodes,
     orders: requests,
     warnings: [
+      ...unsupported.map(({ id, version }) => `${describeUnsupportedVersion(id, version)}. Hint: ${UPGRADE_HINT}`),
       // With automatic membership, a member that the files omit is about to be removed.
       ...(config.automatic?.membership === true ? [] : staleConfigWarnings(status)),
       ...rulesetDriftWarnings(config, status),
-      ...olderSidecarWarnings(config, nodes),
-      ...replicationLeaseWarnings(nodes.filter(({ id }) => status.ruleset?.cohort.includes(id))),
       ...detectWarnings(hosts),
       ...homeWarnings(status),
       ...takeoverWarnings(status),
@@ -53,18 +60,6 @@ export function statusWithWarnings(
       ...slowDnsWarnings(),
     ],
   };
-}
-
-/**
- * Prefers the node's own response. During a rolling upgrade the most current status may come from a 0.1.0 leader, which
- * reports no versions at all.
- */
-function quorateVersionOf(
-  { id, quorate_version }: StatusJson["nodes"][number],
-  responses: readonly StatusResponse[],
-): string | null {
-  const self = responses.find((response) => response.id === id)?.status?.nodes.find((node) => node.id === id);
-  return self === undefined ? (quorate_version ?? null) : (self.quorate_version ?? UNREPORTED_VERSION);
 }
 
 /**
@@ -123,7 +118,6 @@ function certificateWarnings(
   });
 }
 
-/** Not problems of a node, because older sidecars would regard an unknown problem as degraded. */
 function replicationTlsWarnings({ nodes }: StatusJson): string[] {
   const off = nodes.filter(({ replication_tls }) => replication_tls === "off");
   const unverified = nodes.filter(({ replication_tls }) => replication_tls === "unverified");
@@ -181,6 +175,7 @@ export function sidecarStartHint({
   hosts,
   isService = UNIT_FILES.some((unit) => existsSync(unit)),
 }: StartHintOptions) {
+  if (unsupportedNodes(responses).length > 0) return UPGRADE_HINT;
   const refused = responses.filter((response) => response.refused === true).map(({ id }) => id);
   if (refused.length > 0)
     return (

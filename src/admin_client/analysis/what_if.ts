@@ -146,7 +146,7 @@ export function rulesetsFromStatus({ ruleset, nodes }: StatusJson): readonly Rul
 
 type RulesetJson = Pick<NonNullable<StatusJson["ruleset"]>, "policy" | "cohort" | "members">;
 
-/** Older sidecars report only the member names. The labels then come from the node entries. */
+/** A member without an entry in `members` gets its labels from `nodes`. */
 function parseRuleset(json: RulesetJson, nodes: StatusJson["nodes"]): Ruleset | null {
   const read = readPolicy(json.policy);
   if (!read.ok) return null;

@@ -8,6 +8,7 @@ import { type ClusterConfig, membersOf, type NodeConfig } from "../../config/clu
 import { isOnThisHost } from "../../config/hosts.js";
 import type { Problem } from "../../config/problems.js";
 import { loadProblemLocator } from "../../config/source.js";
+import { describeUnsupportedVersion, UPGRADE_HINT } from "../../core/releases.js";
 import { policyText } from "../../core/ruleset/policy.js";
 import { readPolicy } from "../../core/ruleset/read_policy.js";
 import {
@@ -112,27 +113,42 @@ function automaticDriftWarnings(
   ];
 }
 
+export interface ClusterCheck {
+  /** One for each node of the file whose version of Quorate is too old. */
+  readonly problems: readonly Problem[];
+  /** The differences between the file and the ruleset in effect. */
+  readonly warnings: readonly string[];
+}
+
 /**
  * Loads the certificate and returns a function that compares the file with the cluster. That function queries only the
  * local sidecar, over loopback, because files are also checked on hosts that cannot reach the other nodes.
  */
-export async function prepareLocalDriftCheck(
+export async function prepareClusterCheck(
   context: AdminContext,
   config: ClusterConfig,
-): Promise<() => Promise<string[]>> {
+): Promise<() => Promise<ClusterCheck>> {
   const localNodes = config.nodes.filter(
     ({ id, host }) =>
       isOnThisHost(host, context.hosts) || (config.kubernetes !== undefined && id === context.env.QUORATE_NODE),
   );
   const tls = localNodes[0] === undefined ? undefined : await optionalClientTls(context, config, localNodes[0].id);
-  if (tls === undefined) return async () => [];
-  // Import now: after dropping root privileges, the process may be unable to read its own modules.
-  const { fetchNodeStatus, mostCurrentStatus } = await import("../sidecars/status_query.js");
+  if (tls === undefined) return async () => ({ problems: [], warnings: [] });
+  // Import and read now: after dropping root privileges, the process may be unable to read its own modules and the file.
+  const { fetchNodeStatus, mostCurrentStatus, unsupportedNodes } = await import("../sidecars/status_query.js");
+  const problemAt = await loadProblemLocator(config.file);
   return async () => {
-    const status = mostCurrentStatus(
-      await Promise.all(localNodes.map((node) => fetchNodeStatus(config, { ...node, host: "127.0.0.1" }, tls))),
+    const responses = await Promise.all(
+      localNodes.map((node) => fetchNodeStatus(config, { ...node, host: "127.0.0.1" }, tls)),
     );
-    return status === null ? [] : rulesetDriftWarnings(config, status);
+    const problems = unsupportedNodes(responses)
+      .filter(({ id }) => config.nodes.some((node) => node.id === id))
+      .map(({ id, version }) => ({
+        ...problemAt(id, ["host"], `${describeUnsupportedVersion(id, version)}; ${UPGRADE_HINT}`),
+        code: "unsupported_version",
+      }));
+    const status = mostCurrentStatus(responses);
+    return { problems, warnings: status === null ? [] : rulesetDriftWarnings(config, status) };
   };
 }
 

@@ -54,7 +54,7 @@ function diffValues(fileValue: unknown, runningValue: unknown, keys: Keys): Keye
   // A policy is compared as a whole, because it can be a string on one side and a map on the other.
   if (isObject(fileValue) && isObject(runningValue) && keys[0] !== "policy") {
     const [fileEntries, runningEntries] = [new Map(Object.entries(fileValue)), new Map(Object.entries(runningValue))];
-    // Before 0.6.0, only a boolean is reported: see `reportedNode`.
+    // The exact value has its own field: see `reportedNode`.
     if (keys.at(-1) === "postgres" && fileEntries.has(EXACT_GUARD) && runningEntries.has(EXACT_GUARD))
       for (const entries of [fileEntries, runningEntries])
         entries.set("commit_guard", entries.get(EXACT_GUARD)).delete(EXACT_GUARD);

@@ -53,12 +53,7 @@ export async function fetchRunningConfig(
 ): Promise<RunningConfigResult> {
   const target = { node: id, host, port, dataDir, cluster, tls };
   const reply = await fetchConfiguration({ ...target, deadlineMs: DEADLINE_MS, excludesOwnDelay: true });
-  if (!reply.ok) {
-    return {
-      ok: false,
-      reason: reply.unimplemented ? "this node's version of Quorate does not report its configuration" : reply.reason,
-    };
-  }
+  if (!reply.ok) return { ok: false, reason: reply.reason };
   const parsed = parseResponse(configurationShape, reply.json);
   return parsed.success ? { ok: true, running: parsed.data } : { ok: false, reason: "unrecognized response format" };
 }

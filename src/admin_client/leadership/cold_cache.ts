@@ -27,7 +27,7 @@ export function candidateCaches(responses: readonly StatusResponse[], { to, regi
   return status.nodes.filter(isCandidate).map(({ id }) => {
     const missing = responses.some((response) => response.id === id && response.status === null)
       ? { state: "pending", reason: "no response" }
-      : { state: "unavailable", reason: "prewarming is disabled, or Quorate is older than 0.6.0" };
+      : { state: "unavailable", reason: "prewarming is disabled" };
     const reported = standbyCaches(responses).find(({ node }) => node === id);
     return reported ?? { node: id, hot_bytes: null, cached_bytes: null, ...missing };
   });

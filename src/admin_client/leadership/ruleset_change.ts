@@ -142,8 +142,6 @@ export function changeProgress(status: StatusJson | null, joiningNode: string | 
 export const EMPTY_CHANGE_OUTCOME = { ok: false, number: null, refusal: null, reason: null };
 
 function outcomeOf(reply: AdminRequestReply<ChangeResult>): Omit<Outcome, "asked" | "took_ms"> {
-  const refusal = reply.ok ? null : olderLeaderRefusal(reply);
-  if (refusal !== null) return { ...EMPTY_CHANGE_OUTCOME, refusal };
   if (!reply.ok)
     return {
       ...EMPTY_CHANGE_OUTCOME,
@@ -170,30 +168,4 @@ function resultOf(result: ChangeResult): Partial<Outcome> {
       return refusal === null ? { ok: true } : { refusal: refusalJson(refusal) };
     }
   }
-}
-
-/**
- * Recognizes the errors of a leader that runs an older version: it does not implement policy changes, and it rejects
- * node names that only newer versions allow. The command has already validated the name, so there is no other cause.
- */
-export function olderLeaderRefusal({
-  reason,
-  unimplemented,
-}: Extract<AdminRequestReply<never>, { ok: false }>): MembershipJson["refusal"] {
-  if (unimplemented)
-    return {
-      code: "earlier_version",
-      reason: "the leader runs an older version of Quorate that does not support policy changes",
-      missing: [],
-      next_step: "upgrade all nodes, then try again",
-    };
-  // This matches the error text of 0.1.0 sidecars, which send no code. Do not reword the pattern.
-  const name = /(?:join|remove)\[\d+\] is no node id: "(.*)"/.exec(reason)?.[1];
-  if (name === undefined) return null;
-  return {
-    code: "invalid_ruleset",
-    reason: `the leader runs an older version of Quorate that does not allow the node name ${name}`,
-    missing: [],
-    next_step: "upgrade all nodes, then try again",
-  };
 }

@@ -1,10 +1,8 @@
 /** Reloads the configuration of the local node by restarting its sidecar. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import * as z from "zod";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { formatProblem } from "../../config/problems.js";
-import { checkSidecarVersions } from "../../config/version_requirements.js";
 import { checkReloadSafety } from "../../core/status/reload_refusal.js";
 import { reportsNoSql } from "../../core/view/without_sql.js";
 import type { Refusal, ReloadJson } from "../../json_output/operation_schemas.js";
@@ -13,7 +11,6 @@ import { deadlineAfter } from "../../platform/polling.js";
 import type { TlsMaterial } from "../../platform/tls/material.js";
 import { pendingSettings } from "../analysis/pending_settings.js";
 import { validateWithPostgres } from "../configuration/checks.js";
-import { fetchRunningConfig } from "../configuration/running_config.js";
 import type { AdminContext } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import type { SidecarUnit } from "../node/systemd_unit.js";
@@ -61,7 +58,6 @@ export async function reload(
         "a sidecar that has just started needs no reload.",
     );
   const refusal =
-    (await refuseBesideOlderSidecars(request, responses)) ??
     (options.force === true ? null : reloadRefusal(responses, node.id, await postgresRestartReason(node))) ??
     (await refuseIfOutsideUnit(before, unit));
   const startedMs = performance.now();
@@ -116,33 +112,6 @@ export function reloadRefusal(
   return refusal === null ? null : refusalJson(refusal);
 }
 
-const runningNodes = z.object({
-  nodes: z.array(
-    z.object({
-      id: z.string(),
-      backup: z.object({ second: z.unknown().optional() }).nullish(),
-      http: z.object({ https: z.string().optional() }).optional(),
-    }),
-  ),
-});
-
-/** If the sidecar does not report its configuration, every setting counts as new. */
-async function refuseBesideOlderSidecars(
-  { config, node, tls, options }: ReloadRequest,
-  responses: readonly StatusResponse[],
-): Promise<Refusal | null> {
-  const reply = await fetchRunningConfig(config, node, tls);
-  const reported = reply.ok ? runningNodes.safeParse(reply.running.values).data : undefined;
-  const refusal = checkSidecarVersions({
-    self: node.id,
-    running: reported ?? { nodes: config.nodes.map(({ id }) => ({ id })) },
-    next: config,
-    observed: mostCurrentStatus(responses)?.nodes ?? [],
-    force: options.force === true,
-  });
-  return refusal === null ? null : refusalJson(refusal);
-}
-
 async function refuseIfOutsideUnit({ id, sidecar_pid }: NodeJson, unit: SidecarUnit): Promise<Refusal | null> {
   if (sidecar_pid !== null && sidecar_pid === (await unit.pid())) return null;
   return {
@@ -157,7 +126,7 @@ async function refuseIfOutsideUnit({ id, sidecar_pid }: NodeJson, unit: SidecarU
 
 const SIDECAR_RESTART_TIMEOUT_MS = 60_000;
 const POLL_INTERVAL_MS = 300;
-/** A sidecar checks the PostgreSQL parameters every two seconds. Before 0.7.0, it reports none until then. */
+/** A sidecar checks the PostgreSQL parameters every two seconds. */
 const SETTINGS_CHECK_WAIT_MS = 5_000;
 /** A shorter wait is not announced. */
 const QUIET_MS = 3_000;

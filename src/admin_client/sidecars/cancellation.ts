@@ -120,14 +120,9 @@ export async function cancelAdminRequests(
   return other_jobs.length === 0 ? json : { ...json, other_jobs };
 }
 
-/**
- * Whether the node may be running the job or, without one, a request. An older sidecar neither reports nor cancels
- * requests. It is contacted anyway if it is changing the membership.
- */
-function mayRun({ id, status }: StatusResponse, job: string | undefined): boolean {
-  if (status === null) return false;
-  if (status.orders !== undefined) return status.orders.some((each) => each.job === job);
-  return job === undefined && status.leader === id && status.change != null;
+/** Whether the node is running the job or, without one, a request. */
+function mayRun({ status }: StatusResponse, job: string | undefined): boolean {
+  return status?.orders?.some((each) => each.job === job) === true;
 }
 
 function jobNotFound(job: string, responses: readonly StatusResponse[]): CommandFailed {

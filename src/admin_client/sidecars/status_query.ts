@@ -1,7 +1,8 @@
 /** Fetches the cluster status from the sidecars and selects the most current one. */
 
-import type * as z from "zod";
+import * as z from "zod";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import { describeUnsupportedVersion, isUnsupportedVersion, UNREPORTED_VERSION } from "../../core/releases.js";
 import { fetchStatus } from "../../grpc/admin_client.js";
 import { type StatusJson, statusShape } from "../../json_output/schemas.js";
 import type { TlsMaterial } from "../../platform/tls/material.js";
@@ -17,9 +18,14 @@ export interface StatusResponse {
   readonly reason: string | null;
   /** The node is reachable but rejected the command, because of a certificate error or a different cluster name. */
   readonly refused?: boolean;
+  /** The node responded, but runs this version of Quorate, which is too old. */
+  readonly unsupportedVersion?: string;
   /** Expiry of the node's certificate, in Unix milliseconds. Null without TLS or if the node did not respond. */
   readonly certificateUntilMs: number | null;
 }
+
+/** The part of a status that every release has. */
+const versionsShape = z.object({ nodes: z.array(z.object({ id: z.string(), quorate_version: z.string().nullish() })) });
 
 export function fetchAllStatuses(
   config: ClusterConfig,
@@ -40,6 +46,12 @@ export async function fetchNodeStatus(
   const reply = await fetchStatus(signal === undefined ? request : { ...request, signal });
   if (!reply.ok) return { id, status: null, reason: reply.reason, refused: reply.refused, certificateUntilMs: null };
   const { certificateUntilMs } = reply;
+  const self = parseResponse(versionsShape, reply.json).data?.nodes.find((node) => node.id === id);
+  const version = self === undefined ? null : (self.quorate_version ?? UNREPORTED_VERSION);
+  if (version !== null && isUnsupportedVersion(version)) {
+    const reason = describeUnsupportedVersion(id, version);
+    return { id, status: null, reason, refused: true, unsupportedVersion: version, certificateUntilMs };
+  }
   const parsed = parseResponse(statusShape, reply.json);
   return parsed.success
     ? { id, status: parsed.data, reason: null, certificateUntilMs }
@@ -65,6 +77,17 @@ export function mostCurrentStatus(responses: readonly StatusResponse[]): StatusJ
   });
   const [best] = successful;
   return best === undefined ? null : withReplacedLeader(best.id, best.status, all);
+}
+
+/** The nodes whose version of Quorate is too old, according to their own response or else to the most current status. */
+export function unsupportedNodes(responses: readonly StatusResponse[]): { id: string; version: string }[] {
+  const observed = mostCurrentStatus(responses)?.nodes ?? [];
+  return [...new Set([...responses, ...observed].map(({ id }) => id))].flatMap((id) => {
+    const own = responses.find((response) => response.id === id);
+    if (own?.status != null) return [];
+    const version = own?.unsupportedVersion ?? observed.find((node) => node.id === id)?.quorate_version;
+    return version != null && isUnsupportedVersion(version) ? [{ id, version }] : [];
+  });
 }
 
 /** A placeholder status, built from the configuration, for when no node responds. */

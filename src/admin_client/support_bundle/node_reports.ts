@@ -83,7 +83,7 @@ async function fetchPart<T>(
   if (!reply.ok) {
     return {
       value: null,
-      reason: reply.unimplemented ? "not supported by this node's version of Quorate" : reply.reason,
+      reason: reply.reason,
       atMs,
     };
   }

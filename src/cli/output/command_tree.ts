@@ -50,12 +50,8 @@ export function commandTree(command: Command, parentPath = ""): CommandEntry {
   };
 }
 
-const FORMER_NAMES: ReadonlySet<string> = new Set(["give-up", "leave", "lost", "move", "rejoin", "report"]);
-
 export function describeAlias(alias: string, quote = (name: string) => name): string {
-  return FORMER_NAMES.has(alias)
-    ? `Named ${quote(alias)} before 0.4.0. That name still works.`
-    : `Alias: ${quote(alias)}.`;
+  return `Alias: ${quote(alias)}.`;
 }
 
 export function allEntries(root: CommandEntry): readonly CommandEntry[] {

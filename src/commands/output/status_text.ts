@@ -12,6 +12,7 @@ import type { Paint } from "../../cli/output/terminal.js";
 import { formatApplyDelay } from "../../config/apply_delay.js";
 import { joinMessages, PARTITION_HINT } from "../../core/hints.js";
 import { isOnlyWarning } from "../../core/messages/status_codes.js";
+import { isUnsupportedVersion } from "../../core/releases.js";
 import { readPolicy } from "../../core/ruleset/read_policy.js";
 import { regionOf } from "../../core/ruleset/regions.js";
 import { clusterState, hasPostgres, headline, isNodeHealthy } from "../../core/status/cluster_state.js";
@@ -203,6 +204,7 @@ function memberLines(status: StatusJson): string[] {
   return status.nodes
     .filter((node) => status.ruleset?.cohort.includes(node.id) === true && !isNodeHealthy(status, node))
     .filter(({ id, troubles }) => id !== status.unsupervised?.node && (troubles ?? []).every(isOnlyWarning))
+    .filter(({ quorate_version }) => quorate_version == null || !isUnsupportedVersion(quorate_version))
     .map(({ id, host, reachable }) =>
       reachable
         ? `next: if ${id} does not recover by itself, run quorate explain and read the log of its sidecar`

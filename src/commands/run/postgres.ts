@@ -224,7 +224,7 @@ export function peerAddressResolver({ config, core, tls }: AdapterContext): (id:
 }
 
 /**
- * A node that reports no locale (unreachable, or an older version) counts as not having it. Witnesses need no
+ * A node that reports no locale counts as not having it. Witnesses need no
  * collation.
  */
 function localeRequirement({ nodes }: ClusterConfig, self: NodeConfig, state: State | null): LocaleRequirements {

@@ -152,7 +152,7 @@ function enqueue(ctx: StepContext, call: string, request: RecruitRequest): void 
     });
     return;
   }
-  const { term, attempt, acceptsUnreplayed = null } = request;
+  const { term, attempt, acceptsUnreplayed } = request;
   const sinceMs = ctx.volatile.pending?.sinceMs ?? ctx.nowMs;
   ctx.set({ pending: { term, attempt, sinceMs, acceptsUnreplayed, calls: [...calls, call] } });
 }
@@ -167,7 +167,7 @@ export function failPendingRecruits(ctx: StepContext, code: RefusalCode, reason:
 export function replyToPendingRecruits(ctx: StepContext): void {
   const pending = ctx.volatile.pending;
   if (pending === null || pending.calls.length === 0) return;
-  const local = pending.acceptsUnreplayed === true ? flushedPositionOf(ctx) : finalPositionOf(ctx);
+  const local = pending.acceptsUnreplayed ? flushedPositionOf(ctx) : finalPositionOf(ctx);
   if (local === null || isRecoveringAhead(ctx.state()) || mustServeWal(ctx.state())) return;
   const evidence = walEvidence(ctx.state());
   const position = formatPosition(evidence.rewindsFrom ?? local.position);

@@ -12,8 +12,7 @@
 
 import { TERM_REAL_MAX } from "../limits.js";
 import { lookUp } from "../lookup.js";
-import type { NodeStatus, PeerRecord } from "../messages/nodes.js";
-import { hasPassed } from "../state/clock.js";
+import type { PeerRecord } from "../messages/nodes.js";
 import { hasLostPromise, LOCATION_SUPERSEDED, withPromise } from "../state/durable.js";
 import type { StepContext } from "../state/step_context.js";
 import { recordDiscardedWal } from "../term/discarded_wal.js";
@@ -22,7 +21,6 @@ import { dropPositionOnlyVote } from "../term/position_only_vote.js";
 import { isVoteUnsafe, peersHaveLeader } from "../view/electability.js";
 import { isFresh } from "../view/peers.js";
 import { isNewerRelocation, isRelocating, relocationOf } from "../view/relocation.js";
-import { sharedSlotHoldMs, sharesSlotWithFormerServer } from "../view/slot_owners.js";
 import { formatLsn } from "../wal/lsn.js";
 import { cancelClone, failPendingRecruits } from "./acceptor.js";
 
@@ -99,7 +97,6 @@ export function regainVote(ctx: StepContext): void {
   if (status.role !== "leader" || status.term !== following.term || !status.established) return;
   const end = status.seen.find((s) => s.node === ctx.self)?.end;
   if (end == null || end.sidecarStart !== ctx.config.sidecarStart || postgres.flushLsn < end.lsn) return;
-  if (mayLoseSharedSlot(ctx, status)) return;
   ctx.persist({ nonVoter: false, conditionalVote: undefined });
   ctx.logEvent(
     "info",
@@ -110,11 +107,4 @@ export function regainVote(ctx: StepContext): void {
       end: formatLsn(end.lsn),
     },
   );
-}
-
-/** A leader of version 0.7.0 has one slot for this node and its former server, which could take it back. */
-function mayLoseSharedSlot(ctx: StepContext, leader: NodeStatus): boolean {
-  const { receiver } = ctx.postgres;
-  if (!sharesSlotWithFormerServer(ctx.state())) return false;
-  return !hasPassed(ctx, receiver?.streamsSinceMs ?? ctx.nowMs, sharedSlotHoldMs(ctx, leader));
 }

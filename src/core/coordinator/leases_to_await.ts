@@ -5,7 +5,7 @@ import type { RecruitReply, RemainingLease } from "../messages/nodes.js";
 import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import type { Recruiting } from "../state/election.js";
-import { isEmptyPosition, TERM_NONE, type Term } from "../wal/position.js";
+import { TERM_NONE, type Term } from "../wal/position.js";
 
 /**
  * The leases that recruited nodes granted to earlier leaders. Each is measured from the arrival of the reply, which
@@ -34,13 +34,9 @@ export function leasesToAwait({ replies, repliedMs }: Recruiting, nowMs: number)
   return [...longest.values()];
 }
 
-/**
- * A copy or a new incarnation replies under the leader's name while the primary may still be running. A sidecar before
- * 0.8.0 does not report this, but then has no vote or no data.
- */
+/** A copy or a new incarnation replies under the leader's name while the primary may still be running. */
 function hasFenced(reply: RecruitReply | undefined, term: Term): boolean {
-  if (reply === undefined) return false;
-  return reply.fencedUntil === undefined ? reply.voter && !isEmptyPosition(reply.position) : reply.fencedUntil >= term;
+  return reply !== undefined && reply.fencedUntil >= term;
 }
 
 /**
@@ -54,7 +50,7 @@ function possibleHolder(
   answers: readonly RecruitReply[],
 ): Pick<RemainingLease, "leader" | "term"> | "none" {
   let holder: NodeId | null = null;
-  // The reply is from an older version, which does not report the term.
+  // Without a term, no marker proves anything.
   if (term === TERM_NONE) return { leader: null, term };
   for (const { rulesets } of answers) {
     const decided = effectiveRulesetsOf(rulesets)?.base;

@@ -51,10 +51,8 @@ function findObstacle(ctx: StepContext, restore: RestoreOperation): string | nul
 function promoteWhenRecruited(ctx: StepContext, restore: RestoreOperation, election: Recruiting): void {
   const { term, request } = restore;
   const { source, bootstrap } = request;
-  const replies = repliesOf(ctx, election).map((reply) => ({
-    ...reply,
-    restores: lookUp(election.replies, reply.id)?.restores === true,
-  }));
+  // Only a node that has persisted the restore keeps its data.
+  const replies = repliesOf(ctx, election).filter(({ id }) => lookUp(election.replies, id)?.restores === true);
   const decision = decideRestore(replies, { self: ctx.self, term, initial: ctx.config.initial, bootstrap });
   if (decision.ok) {
     const { records, replaced } = decision;

@@ -151,9 +151,10 @@ function reportedPromise(id: NodeId, status: NodeStatus, before: Peer["seen"]): 
   return { node: id, incarnation, ...made, end: null, under: sidecarStart };
 }
 
-export function markPeerDisconnected(ctx: StepContext, id: NodeId, reason: string): void {
+export function markPeerDisconnected(ctx: StepContext, id: NodeId, reason: string, unsupportedVersion?: string): void {
   const known = lookUp(ctx.volatile.peers, id) ?? newPeer(ctx, id);
-  ctx.set({ peers: { ...ctx.volatile.peers, [id]: { ...known, connected: false, lost: reason } } });
+  const version = unsupportedVersion === undefined ? {} : { unsupportedVersion };
+  ctx.set({ peers: { ...ctx.volatile.peers, [id]: { ...known, connected: false, lost: reason, ...version } } });
 }
 
 function newPeer(ctx: StepContext, id: NodeId): Peer {
@@ -181,8 +182,8 @@ export function recordRelocations(ctx: StepContext, { node, incarnation, moved, 
 }
 
 /**
- * @param isFromFollower the relocated instance itself reports this. Older sidecars drop `hasOwnSlot` from the records
- * that they pass on, so only this report can change it.
+ * @param isFromFollower the relocated instance itself reports this. A stored record may lack `hasOwnSlot`, and is
+ * passed on like that, so only this report can change it.
  */
 function recordRelocation(
   ctx: StepContext,

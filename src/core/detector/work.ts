@@ -63,9 +63,7 @@ export function trackPeerAdvance(ctx: StepContext, id: NodeId, status: NodeStatu
   const before = lookUp(ctx.volatile.peers, id)?.status;
   if (before == null) return;
   const { work } = status;
-  // A sidecar before 0.5.0 reports only its clone.
-  const isCopying = status.postgres === "cloning" && (status.facts.rejoin?.percent ?? 0) > 0;
-  const isWorking = work === undefined ? isCopying : !work.stalled && work.ageMs !== before.work?.ageMs;
+  const isWorking = work !== undefined && !work.stalled && work.ageMs !== before.work?.ageMs;
   recordAdvance(ctx, id, { isWorking, before, after: status, isLeader: status.role === "leader" });
 }
 

@@ -9,8 +9,6 @@ import { hasPassed } from "../state/clock.js";
 import type { Leading } from "../state/leading.js";
 import { type StepContext, updateLeading } from "../state/step_context.js";
 import { reportsNoSql, reportsRecovery } from "../view/without_sql.js";
-import { contains } from "../wal/history.js";
-import { isEmptyPosition } from "../wal/position.js";
 
 export function checkpointIfNeeded(ctx: StepContext, leading: Leading): void {
   const { checkpoint, establishedMs, term } = leading;
@@ -19,15 +17,11 @@ export function checkpointIfNeeded(ctx: StepContext, leading: Leading): void {
     updateLeading(ctx, { checkpoint: ctx.background({ kind: "checkpoint", purpose: { kind: "rejoin", term } }) });
 }
 
-function needsCheckpoint(status: NodeStatus, { term, history }: Leading): boolean {
+function needsCheckpoint(status: NodeStatus, { term }: Leading): boolean {
   if (status.role !== "follower" || status.term !== term || status.witness !== undefined) return false;
   // The checkpoint shows that the transaction which blocks hot standby has ended.
   if (reportsNoSql(status) && !reportsRecovery(status)) return true;
-  if (status.awaitsCheckpoint !== undefined) return status.awaitsCheckpoint;
-  // A sidecar before 0.6.0 does not ask, and clones instead of rewinding if the checkpoint is late.
-  return (
-    !status.streaming && history !== null && !isEmptyPosition(status.position) && !contains(history, status.position)
-  );
+  return status.awaitsCheckpoint;
 }
 
 /** Other nodes may now rewind from this leader. */

@@ -47,7 +47,14 @@ export type Event =
   /** The failsafe process has renewed the lease through replication. Precedes any other event that is waiting. */
   | { readonly kind: "failsafe_proof"; readonly proof: FailsafeProof }
   | { readonly kind: "peer_status"; readonly peer: NodeId; readonly status: NodeStatus }
-  | { readonly kind: "peer_lost"; readonly peer: NodeId; readonly reason: string; readonly refused: boolean }
+  | {
+      readonly kind: "peer_lost";
+      readonly peer: NodeId;
+      readonly reason: string;
+      readonly refused: boolean;
+      /** The peer runs this version of Quorate, which is too old. */
+      readonly unsupportedVersion?: string;
+    }
   /** The PostgreSQL port of a leader that sends no status has accepted or refused a TCP connection. */
   | { readonly kind: "leader_host_probed"; readonly leader: NodeId; readonly accepted: boolean }
   /** A proxy routes writes to another node. The report is not trusted: it can only end a suspension early. */

@@ -11,7 +11,7 @@ export interface Removal {
   readonly removed: readonly NodeIdentity[];
   /** The members that took part in the forced promotion. */
   readonly remaining: readonly NodeIdentity[];
-  /** Where the timeline of `term` begins. Null if the reporting node has no history, or runs an older version. */
+  /** Where the timeline of `term` begins. Null if the reporting node has no history. */
   readonly branchPoint: Position | null;
 }
 

@@ -17,7 +17,7 @@ export interface NodeFacts extends RuleDigests {
   /** Phase durations of the last election that this node coordinated or won, in ms. */
   readonly phases: ElectionPhases | null;
   readonly rejoin: RejoinFacts | null;
-  /** The last since the sidecar started. Sent since 0.4.0. */
+  /** The last since the sidecar started. */
   readonly divergedWal?: DivergedWal;
   /** From the node's configuration. If absent, the node is eligible and has the default priority. */
   readonly lead?: false;
@@ -27,7 +27,7 @@ export interface NodeFacts extends RuleDigests {
    * report it.
    */
   readonly locale?: string;
-  /** The version of Quorate that the sidecar runs. Sent since 0.2.0. */
+  /** The version of Quorate that the sidecar runs. */
   readonly quorateVersion?: string;
   /** The `recovery_min_apply_delay` of a delayed observer. */
   readonly applyDelayMs?: number;

@@ -96,7 +96,7 @@ export interface Relocation extends PromiseRecord {
   readonly number: number;
   /** The location of the state directory. See `NodeConfig.location`. */
   readonly location: string;
-  /** The instance streams through a slot that no other instance can use. Sidecars before 0.8.0 omit this. */
+  /** The instance streams through a slot that no other instance can use. A relocation stored before 0.8.0 lacks this. */
   readonly hasOwnSlot?: boolean | undefined;
 }
 
@@ -117,27 +117,26 @@ export interface RecruitRequest {
    */
   readonly adopts?: string;
   /**
-   * Whether the receiver may reply before it has replayed its WAL (design/elections.md#replay-lag). Absent if
-   * the coordinator runs an earlier version, which also ignores `partialRecord`.
+   * Whether the receiver may reply before it has replayed its WAL (design/elections.md#replay-lag).
    */
-  readonly acceptsUnreplayed?: boolean;
+  readonly acceptsUnreplayed: boolean;
   /** The term is that of a restore, which the receiver persists with its promise. */
   readonly restores?: boolean;
   /** The members that this election force-removes, if the cluster has regions. Persisted with the promise. */
   readonly removes?: readonly NodeId[] | undefined;
 }
 
-/** What an election needs besides a node's position. Absent before 0.3.0. */
+/** What an election needs besides a node's position. */
 export interface WalEvidence {
   /** The history of the position's timeline. Present only while the position is final. */
   readonly history?: History | undefined;
-  /** A position-only vote. `voter` is false, so that older coordinators do not count the node. */
+  /** A position-only vote. `voter` is false. */
   readonly rewindsFrom?: Position | undefined;
-  /** `Durable.conditionalVote`. `voter` is false, so that coordinators before 0.9.0 do not count the node. */
+  /** `Durable.conditionalVote`. `voter` is false, so that a coordinator of 0.8.0 does not count the node. */
   readonly conditionalVote?: boolean | undefined;
   /** The last quorum position that this node has received from a leader. */
   readonly committed?: Position | undefined;
-  /** `Durable.discardedTerm`. Absent before 0.4.0. */
+  /** `Durable.discardedTerm`. */
   readonly discardedTerm?: Term | undefined;
 }
 
@@ -163,9 +162,9 @@ export interface RecruitReply extends RegionEvidence, WalEvidence {
   readonly initial: string;
   /** Unexpired leases that this node granted to earlier leaders. */
   readonly leases: readonly RemainingLease[];
-  /** Every primary of this node up to this term was this sidecar's own, and has stopped. Absent before 0.8.0. */
-  readonly fencedUntil?: Term | undefined;
-  /** This node's recent promises, oldest first, including this one. Empty if an older version did not store them. */
+  /** Every primary of this node up to this term was this sidecar's own, and has stopped. */
+  readonly fencedUntil: Term;
+  /** This node's recent promises, oldest first, including this one. Empty if the state file had format 1. */
   readonly promises: readonly PromiseRecord[];
   /** This node's records of its peers. */
   readonly seen: readonly PeerRecord[];
@@ -178,7 +177,7 @@ export interface RecruitReply extends RegionEvidence, WalEvidence {
 export interface LeaseRequest {
   readonly stampMs: number;
   readonly leaseMs: number;
-  /** The replication lease, which a follower honors after each receipt of WAL in this term. Since 0.7.0. */
+  /** The replication lease, which a follower honors after each receipt of WAL in this term. */
   readonly replicationMs?: number | undefined;
 }
 
@@ -194,7 +193,7 @@ export interface LeaseGrant extends LeaseRequest {
 export interface RemainingLease {
   /** Null if the lease was granted before the grantor's sidecar restarted, so that the holder is unknown. */
   readonly leader: NodeId | null;
-  /** The term of the grant. If the holder is unknown, an upper bound; 0 in a reply from an older version. */
+  /** The term of the grant. If the holder is unknown, an upper bound. */
   readonly term: Term;
   readonly ms: number;
 }
@@ -218,7 +217,7 @@ export interface PromoteRequest {
   readonly recruited: readonly NodeId[];
   /** Why the election was started. Recorded in the history. */
   readonly cause: string;
-  /** Why the receiver was chosen. Recorded in the history; absent if the coordinator runs an older version. */
+  /** Why the receiver was chosen. Recorded in the history. */
   readonly chosen?: string;
   /** Leases that earlier leaders may still hold. The new leader is not established until they expire. */
   readonly leases: readonly RemainingLease[];
@@ -274,7 +273,7 @@ export interface NodeStatus extends Findings, RelayStatus, RegionEvidence, WalEv
   readonly systemIdentifier: string | null;
   readonly initial: string;
   readonly promise: Term;
-  /** This node's recent promises, oldest first. Empty if an older version did not store them. */
+  /** This node's recent promises, oldest first. Empty if the state file had format 1. */
   readonly promises: readonly PromiseRecord[];
   readonly role: "leader" | "follower" | "none";
   /** The term in which this node leads or follows; otherwise 0. */
@@ -286,8 +285,8 @@ export interface NodeStatus extends Findings, RelayStatus, RegionEvidence, WalEv
    * (design/postgres.md#trap-8).
    */
   readonly checkpointed: boolean;
-  /** This node waits for `checkpointed` in order to rewind. Absent before 0.6.0. */
-  readonly awaitsCheckpoint?: boolean;
+  /** This node waits for `checkpointed` in order to rewind. */
+  readonly awaitsCheckpoint: boolean;
   /** Follower only: it is receiving WAL from the leader of its term, directly or through `upstream`. */
   readonly streaming: boolean;
   /** The last known position. Only the position in a `Recruit` reply is final. */
@@ -331,7 +330,7 @@ export interface NodeStatus extends Findings, RelayStatus, RegionEvidence, WalEv
   readonly seen: readonly PeerRecord[];
   /** The last known relocation of this node, by this instance or by a duplicate. */
   readonly moved?: Relocation;
-  /** A primary in this node's former location may still be running. Since 0.8.0. */
+  /** A primary in this node's former location may still be running. */
   readonly copied?: boolean;
   /** Leader only, for display: the ruleset change in progress. */
   readonly change: ChangeSummary | null;
@@ -339,25 +338,13 @@ export interface NodeStatus extends Findings, RelayStatus, RegionEvidence, WalEv
   readonly enforced: EnforcedSetting | null;
   /** Settings that are pending a restart of PostgreSQL. Absent if none are known. */
   readonly settings?: Pick<ObservedSettings, "pending" | "held">;
-  /** Capability: accepts every valid node name. If absent, only names that pass `isPortableName`. */
-  readonly takesAnyName?: boolean;
-  /** Capability: supports all policies, priorities and `MEMBERS_MAX` members, unlike the earliest versions. */
-  readonly takesAnyRules?: boolean;
-  /** Capability: understands records that force-remove nodes. */
-  readonly knowsGivenUp?: boolean;
-  /** Capability: supports rulesets with witnesses, and sends rulesets to witnesses through the WAL. */
-  readonly knowsWitnesses?: boolean;
-  /** Capability: starts its standby safely after the primary has lowered `max_connections` or a related parameter. */
-  readonly lowersParameters?: boolean;
-  /** Capability: supports a home region, relays, and the checks of a forced promotion in another region. */
-  readonly knowsRegions?: boolean;
-  /** `Durable.restoreTerm`, or 0. Absent from versions that cannot take part in a restore. */
-  readonly restoreTerm?: Term;
+  /** `Durable.restoreTerm`, or 0. */
+  readonly restoreTerm: Term;
   /** Where the timeline of the latest forced promotion begins. Absent unless this node leads or follows after one. */
   readonly branchPoint?: Position;
-  /** Absent for a witness, and for a version without cluster-wide settings. */
+  /** Absent for a witness. */
   readonly clusterSettings?: SettingsStatus;
-  /** Absent if the cluster has no `tls`, and from older sidecars, which cannot encrypt all replication. */
+  /** Absent if the cluster has no `tls`. */
   readonly replicationTls?: TlsOffer;
   /** Set if this node is a witness. */
   readonly witness?: WitnessWal;
@@ -365,23 +352,22 @@ export interface NodeStatus extends Findings, RelayStatus, RegionEvidence, WalEv
   readonly unmanaged?: UnmanagedPostgres;
   /** Detected problems. Absent if there are none. */
   readonly problems?: readonly Problem[];
-  /** Absent before 0.3.0. Read it with `interlocksOf`. */
-  readonly interlocks?: Interlocks | undefined;
-  /** Absent for a witness, and before 0.4.0. */
+  readonly interlocks: Interlocks;
+  /** Absent for a witness. */
   readonly takeover?: Takeover;
-  /** A former primary that alone has logical slots, and could soon lead again. Since 0.8.0. */
+  /** A former primary that alone has logical slots, and could soon lead again. */
   readonly offersSoleSlots?: boolean;
-  /** Free disk space. Absent before the first disk check, and from earlier versions. */
+  /** Free disk space. Absent before the first disk check. */
   readonly room?: DiskSpace;
   /** Nodes that this node could not follow, because it cannot log in to their servers. Absent if there are none. */
   readonly unreached?: readonly NodeId[];
-  /** Absent if there is nothing to report, and before 0.3.0. */
+  /** Absent if there is nothing to report. */
   readonly clientPaths?: ClientPaths;
-  /** The disruptive actions of all nodes. Absent if there were none, and before 0.4.0. */
+  /** The disruptive actions of all nodes. Absent if there were none. */
   readonly actions?: readonly ActionRecord[];
   /** Follower only: it is not receiving WAL because it is busy with earlier WAL, usually waiting for its disk. */
   readonly receiverBusy?: boolean;
-  /** Only from a leader with backups, since 0.6.0: earlier WAL is archived. Zero until its first check in the term. */
+  /** Only from a leader with backups: earlier WAL is archived. Zero until its first check in the term. */
   readonly archivedLsn?: Lsn;
   /** Standby only, for health checks and display: no election can lose what it shows to clients. */
   readonly durableReads?: boolean;
@@ -390,11 +376,11 @@ export interface NodeStatus extends Findings, RelayStatus, RegionEvidence, WalEv
    */
   readonly cannotConnect?: boolean;
   readonly cannotFlush?: boolean;
-  /** For the outage history: an established leader does not accept clients, as during a switchover. Since 0.4.0. */
+  /** For the outage history: an established leader does not accept clients, as during a switchover. */
   readonly rejectsClients?: boolean;
-  /** An established leader has no lease, and its PostgreSQL is suspended. Since 0.5.0. */
+  /** An established leader has no lease, and its PostgreSQL is suspended. */
   readonly suspended?: boolean;
-  /** Absent unless a step has lasted for a heartbeat interval, and before 0.5.0. */
+  /** Absent unless a step has lasted for a heartbeat interval. */
   readonly work?: WorkStatus;
   readonly facts: NodeFacts;
 }
@@ -412,9 +398,6 @@ export interface Blocked<Code extends string = BlockedCode | ReceivedCode> {
   readonly missing: readonly NodeId[];
   readonly nextStep: string;
 }
-
-/** The version of a sidecar that reports none: every release before 0.2.0 is 0.1.0. */
-export const UNREPORTED_VERSION = "0.1.0";
 
 export type RecruitResult =
   { readonly ok: true; readonly answer: RecruitReply } | { readonly ok: false; readonly refusal: Refusal };

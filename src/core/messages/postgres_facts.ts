@@ -184,7 +184,7 @@ export interface RestartRecord {
    * detected from a newer record, or from a `synchronous_standby_names` that does not match this ruleset.
    */
   readonly settled: RulesetNumber;
-  /** Absent while an operation may be changing these facts, and after a planned restart before 0.7.0. Since 0.5.0. */
+  /** Absent while an operation may be changing these facts. */
   readonly primary?: RecordedPrimary;
 }
 
@@ -196,7 +196,7 @@ export interface RecordedPrimary {
   readonly invited: readonly NodeId[];
   /** A lower bound of the flush LSN, which a quorum has flushed. */
   readonly quorumLsn: Lsn;
-  /** The members that honor a replication lease. Absent unless all have a version that can. Since 0.7.0. */
+  /** The members that honor a replication lease. Absent unless all do. */
   readonly replicationLease?: { readonly leaseMs: number; readonly followers: readonly NodeIdentity[] };
 }
 
@@ -208,7 +208,7 @@ export interface DiskSpace {
   readonly lacking: boolean;
 }
 
-/** Unknown disk space does not count against a node, because earlier versions do not report it. */
+/** Unknown disk space does not count against a node. */
 export function isLowOnDiskSpace(status: { readonly room?: DiskSpace | null } | null | undefined): boolean {
   return status?.room?.lacking === true;
 }

@@ -4,6 +4,7 @@
  */
 
 import { lookUp } from "../lookup.js";
+import { FORMER_WARNINGS } from "../releases.js";
 
 /**
  * The effect on the cluster state. A warning has none. It is for a condition that is intended, is normal progress, or
@@ -290,7 +291,6 @@ export const STATUS_CODES = {
     settings_table_unusable: degraded(
       "`quorate.settings_history` is unusable, so settings are neither changed nor rolled back",
     ),
-    settings_unsupported: degraded("A node's version of Quorate is too old for cluster-wide settings"),
     settings_ignored: warning("The cluster-wide settings override a change in the configuration file"),
     settings_behind: warning("The node lacks the newest cluster-wide settings, or has not applied them"),
     settings_ahead: warning("The node uses a version of the cluster-wide settings that the leader lacks"),
@@ -357,9 +357,6 @@ export const STATUS_CODES = {
     configuration_refused: degraded("In Kubernetes, the sidecar cannot restart for the bootstrap: its file is invalid"),
     needs_its_host: degraded(
       "In Kubernetes, the sidecar cannot restart for the bootstrap: the cluster name or a data directory has changed, or it needs root",
-    ),
-    earlier_version: degraded(
-      "In Kubernetes, the sidecar cannot restart for the bootstrap: another node is too old for its file",
     ),
     reload_under_way: degraded("In Kubernetes, the sidecar cannot restart for the bootstrap: a reload is running"),
 
@@ -484,7 +481,8 @@ export function isProblemCode(code: string): code is ProblemCode {
 
 /** For a problem of a node. An unknown code makes the cluster degraded. */
 export function isOnlyWarning({ code }: { readonly code?: unknown }): boolean {
-  return typeof code === "string" && lookUp(NODE_PROBLEMS, code)?.severity === "warning";
+  if (typeof code !== "string") return false;
+  return lookUp(NODE_PROBLEMS, code)?.severity === "warning" || FORMER_WARNINGS.has(code);
 }
 
 /** For a problem of a pooler. An unknown code is a warning. */

@@ -111,7 +111,6 @@ export function corruptSourcesOf({ takeover }: Reported): readonly string[] {
   return takeover?.risks.filter(({ code }) => code === CORRUPT_SOURCE).map(({ subject }) => subject) ?? [];
 }
 
-/** Up to 0.4.0, a sidecar reports corrupt pages only as a problem. */
 export function hasCorruptPages({
   takeover,
   problems = [],

@@ -31,7 +31,7 @@ export interface WalSample {
   readonly from: Lsn;
   readonly to: Lsn;
   readonly digest: string;
-  /** One digest per segment, oldest first. Absent if an earlier version took the sample. */
+  /** One digest per segment, oldest first. */
   readonly parts?: readonly string[] | undefined;
 }
 

@@ -1,13 +1,11 @@
-/**
- * Validates a forced removal. Each named member must be gone, and every remaining member must support forced removal.
- */
+/** Validates a forced removal. Each named member must be gone. */
 
 import { FORCED_PROMOTION_LEAP, TERM_LEAP_MAX } from "../limits.js";
 import { lookUp } from "../lookup.js";
 import type { AdminRefusal, ForceRemoveRequest } from "../messages/admin_requests.js";
 import { COLLATION_DIFFERS } from "../proposal/consent.js";
 import { decide } from "../proposal/decide.js";
-import { decideForceRemoval, isAmong } from "../proposal/force_remove.js";
+import { decideForceRemoval } from "../proposal/force_remove.js";
 import { byRank } from "../proposal/pre_vote.js";
 import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
 import { regionOf } from "../ruleset/regions.js";
@@ -72,21 +70,6 @@ export function resolveForceRemoval(ctx: StepContext, request: ForceRemoveReques
       `${served.leader} is still running: ${served.follower} is streaming from it`,
       [],
       "check quorate status",
-    );
-  const outdated = members
-    .filter((member) => !isAmong(removedMembers, member) && member.id !== ctx.self)
-    .map(({ id }) => id)
-    .filter(
-      (id) =>
-        isFresh(ctx.state(), lookUp(ctx.volatile.peers, id)) &&
-        lookUp(ctx.volatile.peers, id)?.status?.knowsGivenUp !== true,
-    );
-  if (outdated.length > 0)
-    return refused(
-      "earlier_version",
-      `the version of Quorate on ${outdated.join(" and ")} does not support forced removal`,
-      [],
-      `upgrade Quorate on ${outdated.join(" and ")}, then retry`,
     );
   // A standby can send only the WAL that it has replayed, so an election would wait for the whole delay.
   const observers = ctx.config.observers.filter((id) => !isDelayedPeer(ctx, id));

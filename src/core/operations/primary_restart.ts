@@ -6,10 +6,8 @@
  * standby start with whatever values pg_control has by then.
  */
 
-import { lookUp } from "../lookup.js";
 import type { AdminRefusal } from "../messages/admin_requests.js";
 import type { PrimaryRestarted } from "../messages/postgres.js";
-import { requiresPrimaryFirst } from "../messages/postgres_facts.js";
 import type { Leading } from "../state/leading.js";
 import type { RestartOperation } from "../state/operations.js";
 import type { StepContext } from "../state/step_context.js";
@@ -17,7 +15,6 @@ import { stepDown } from "../term/leadership.js";
 import { describeConflictingChange } from "../view/active_requests.js";
 import { overdueAtMs } from "../view/advance.js";
 import { waitsForQuorum } from "../view/leadership.js";
-import { areSettingsChecked, pendingSettingsOf } from "../view/postgres.js";
 import { completeRestart, refuseRestart } from "./replies.js";
 
 /**
@@ -38,25 +35,7 @@ export function checkPrimaryRestart(ctx: StepContext, leading: Leading): AdminRe
       nextStep: "retry shortly",
     };
   const blocked = waitsForQuorum(ctx);
-  if (blocked !== null) return { ...blocked, code: "commits_would_wait" };
-  const mayLower =
-    !areSettingsChecked(ctx.postgres) || pendingSettingsOf(ctx.postgres)?.pending.some(requiresPrimaryFirst);
-  return mayLower ? checkMemberVersions(ctx, leading) : null;
-}
-
-/** After a crash, an older sidecar could start its standby with lower values than the WAL still to be replayed needs. */
-function checkMemberVersions({ self, volatile }: StepContext, { ruleset }: Leading): AdminRefusal | null {
-  const older = ruleset.members
-    .filter(({ id, witness }) => id !== self && witness !== true)
-    .map(({ id }) => id)
-    .filter((id) => lookUp(volatile.peers, id)?.status?.lowersParameters !== true);
-  if (older.length === 0) return null;
-  return {
-    code: "earlier_version",
-    reason: `${older.join(" and ")} may be running an older version of Quorate that cannot lower parameters`,
-    missing: older,
-    nextStep: `upgrade or start the sidecar on ${older.join(" and ")}, then retry`,
-  };
+  return blocked === null ? null : { ...blocked, code: "commits_would_wait" };
 }
 
 export function beginPrimaryRestart(ctx: StepContext, restart: RestartOperation, leading: Leading): void {

@@ -16,7 +16,6 @@ import type { StepContext } from "../state/step_context.js";
 import { activeAdminRequests } from "../view/active_requests.js";
 import { blockedByMissingGuard } from "../view/commit_guard.js";
 import { hasActiveLeader, isExcessiveTerm, knownLeader, nextTerm } from "../view/leaders.js";
-import { isFresh } from "../view/peers.js";
 import { blockedByRestore, restoringPeer } from "../view/restore.js";
 import { POSITION_EMPTY, TERM_NONE, type Term } from "../wal/position.js";
 
@@ -90,24 +89,12 @@ function checkNodes(ctx: StepContext, request: CommitRestoreRequest, term: Term)
   const replies = predictReplies(state, suspicionFor(ctx, request)).map((predicted) => ({
     ...predicted,
     position: isFollowingWitness(predicted.id) ? POSITION_EMPTY : predicted.position,
-    restores: predicted.id === ctx.self || statusOf(predicted.id)?.restoreTerm !== undefined,
   }));
   const facts = { self: ctx.self, term, initial: ctx.config.initial, bootstrap: request.bootstrap };
   const decision = decideRestore(replies, facts);
   if (!decision.ok) return decision.refusal;
   const missingGuard = request.bootstrap ? blockedByMissingGuard(state) : null;
-  if (missingGuard !== null) return { ...missingGuard, code: "not_possible" };
-  // An observer does not take part, but would follow the new leader.
-  const older = Object.values(ctx.volatile.peers)
-    .filter((peer) => isFresh(state, peer) && peer.status.restoreTerm === undefined)
-    .map(({ id }) => id);
-  if (older.length === 0) return null;
-  return {
-    code: "earlier_version",
-    reason: `the version of Quorate on ${older.join(" and ")} would discard the replaced data`,
-    missing: older,
-    nextStep: "upgrade Quorate on all nodes, then retry",
-  };
+  return missingGuard === null ? null : { ...missingGuard, code: "not_possible" };
 }
 
 export function restoreCause({ source, cause }: CommitRestoreRequest): string {

@@ -34,7 +34,7 @@ export function deferralLimitMs(state: State): number | null {
   const { timeline } = postgres.position;
   const members = reachableMembers(state);
   const isElectable = canElect(state, () => true);
-  const mustReplay = pending !== null && pending.acceptsUnreplayed !== true;
+  const mustReplay = pending !== null && !pending.acceptsUnreplayed;
   const isAwaited =
     pending !== null && (mustReplay || isElectable || members.some(({ electing }) => electing === pending.term));
   const electionMs = 2 * detectMs;
@@ -68,9 +68,8 @@ export function shouldServeTail(state: State): boolean {
 function needsWitnessHistory(state: State): boolean {
   const { timeline } = state.volatile.postgres.position;
   const awaited = membersWithStatus(state).filter(([id, peer]) => {
-    const { witness, interlocks, position, postgres, promise, history } = peer.status;
-    // Sidecars before 0.3.0 report neither interlocks nor a history.
-    if (witness === undefined || interlocks === undefined) return false;
+    const { witness, position, postgres, promise, history } = peer.status;
+    if (witness === undefined) return false;
     const isUnread = postgres === "starting" && isEmptyPosition(position);
     if ((isUnread ? promise : position.timeline) <= timeline) return false;
     return isFresh(state, peer) ? history === undefined : !mayBeForceRemoving(state, id);

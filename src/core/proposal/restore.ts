@@ -21,11 +21,6 @@ import type { NodeReply } from "../state/election.js";
 import { comparePositions, isEmptyPosition, POSITION_EMPTY, type Term } from "../wal/position.js";
 import { buildInitialRuleset, isReplayed } from "./decide.js";
 
-export interface RestoreReply extends NodeReply {
-  /** The node keeps its data through a restore. */
-  readonly restores: boolean;
-}
-
 export interface RestoreFacts {
   readonly self: NodeId;
   readonly term: Term;
@@ -40,11 +35,11 @@ export type RestoreDecision =
 
 type Refused = Extract<RestoreDecision, { ok: false }>;
 
-export function decideRestore(replies: readonly RestoreReply[], facts: RestoreFacts): RestoreDecision {
+export function decideRestore(replies: readonly NodeReply[], facts: RestoreFacts): RestoreDecision {
   return facts.bootstrap ? decideBootstrap(replies, facts) : decideReplacement(replies, facts);
 }
 
-function decideReplacement(all: readonly RestoreReply[], { self }: RestoreFacts): RestoreDecision {
+function decideReplacement(all: readonly NodeReply[], { self }: RestoreFacts): RestoreDecision {
   const replies = all.filter((reply) => !reply.unknownNode);
   const position = replies.reduce(
     (newest, reply) => (comparePositions(reply.position, newest) > 0 ? reply.position : newest),
@@ -79,7 +74,7 @@ function decideReplacement(all: readonly RestoreReply[], { self }: RestoreFacts)
  * Example: n1 and n2 have new disks, and n3 is unreachable. n3 may have commits that the archive lacks, so the two must
  * not start a cluster from the backup, although they are a majority.
  */
-function decideBootstrap(replies: readonly RestoreReply[], { self, term, initial }: RestoreFacts): RestoreDecision {
+function decideBootstrap(replies: readonly NodeReply[], { self, term, initial }: RestoreFacts): RestoreDecision {
   const holders = idsOf(replies.filter((reply) => !isEmptyPosition(reply.position)));
   if (holders.length > 0)
     return refused(
@@ -117,7 +112,7 @@ function hasOtherConfiguration({ initial: text }: NodeReply, initial: InitialRul
  * Example: n1 and n2 restore a backup while n3, which has the newest WAL, is down. On its return, n3 would treat that
  * WAL as an ordinary divergence and discard it, although an undo needs it.
  */
-function checkMembers(ruleset: Ruleset, replies: readonly RestoreReply[], self: NodeId): Refused | null {
+function checkMembers(ruleset: Ruleset, replies: readonly NodeReply[], self: NodeId): Refused | null {
   const members = replies.filter(({ id, incarnation }) => memberOf(ruleset, id)?.incarnation === incarnation);
   const missing = idsOf(ruleset.members).filter((id) => !idsOf(members).includes(id));
   if (missing.length > 0)
@@ -126,14 +121,6 @@ function checkMembers(ruleset: Ruleset, replies: readonly RestoreReply[], self: 
       `a restore requires every member, but the WAL position of ${missing.join(" and ")} is unknown`,
       missing,
       "wait until quorate status shows no member as unreachable or starting, or remove the lost ones, then retry",
-    );
-  const older = idsOf(replies.filter(({ restores }) => !restores));
-  if (older.length > 0)
-    return refused(
-      "earlier_version",
-      `the version of Quorate on ${older.join(" and ")} would discard the replaced data`,
-      older,
-      "upgrade Quorate on all nodes, then retry",
     );
   const nonVoters = idsOf(members.filter(({ voter }) => !voter));
   if (nonVoters.length > 0)

@@ -9,7 +9,6 @@ import type { Leading } from "../state/leading.js";
 import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { activeAdminRequests } from "../view/active_requests.js";
-import { interlocksOf } from "../view/interlocks.js";
 import { isRestoreSettled, restoringPeer } from "../view/restore.js";
 import type { History } from "../wal/history.js";
 import type { KnownPositions } from "../wal/known_positions.js";
@@ -55,9 +54,9 @@ export interface ClusterFacts {
   readonly systemIdentifier: string | null;
   /** It may omit early timelines, whose positions then count as outside it. */
   readonly history: History;
-  readonly restoreTerm: Term | null;
+  readonly restoreTerm: Term;
   /** All nodes ever force-removed. */
-  readonly removedNodes: readonly NodeId[] | null;
+  readonly removedNodes: readonly NodeId[];
   /** Also null during a change. */
   readonly ruleset: Ruleset | null;
   readonly isPaused: boolean;
@@ -172,7 +171,7 @@ export function backupExpiryOf({ config, durable, volatile }: State, { ruleset }
       const reported = id === config.self ? volatile.postgres : lookUp(volatile.peers, id)?.status;
       if (reported == null) return { id, decidedTerm: null, keepsPreviousData: null };
       const decidedTerm = effectiveRulesetsOf(reported.rulesets)?.decidedNumber.term ?? null;
-      return { id, decidedTerm, keepsPreviousData: interlocksOf(reported).keepsPreviousData ?? null };
+      return { id, decidedTerm, keepsPreviousData: reported.interlocks.keepsPreviousData ?? null };
     });
   // The leader may have missed an attempt that was abandoned.
   const restoreTerm = ruleset.members

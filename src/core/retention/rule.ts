@@ -2,7 +2,8 @@
 
 import type { Blocked } from "../messages/nodes.js";
 import { satisfiedAll } from "../quorum/policy.js";
-import { memberOf, type NodeId } from "../ruleset/ruleset.js";
+import type { NodeId } from "../ruleset/ruleset.js";
+import { memberOf } from "../ruleset/ruleset.js";
 import { sameItems } from "../shallow_equal.js";
 import { COMMITS_DISCARDED } from "../view/forks.js";
 import { FORCE_REMOVED_HINT } from "../view/membership.js";
@@ -154,20 +155,13 @@ function whyOutsideHistory(deletion: NodeDataDeletion, stored: StoredFacts): Blo
       `the data of ${node} has system identifier ${stored.systemIdentifier}, which is not that of leader ${cluster.leader}`,
       `check which data is correct. ${ACCEPT_LOSS}`,
     );
-  // A member has taken part in every restore and forced removal, so its state file suffices.
-  if ((cluster.restoreTerm === null || cluster.removedNodes === null) && !isMember(deletion))
-    return keep(
-      "earlier_version",
-      `leader ${cluster.leader} does not report whether ${node} has missed a restore or a forced removal`,
-      `upgrade Quorate on ${cluster.leader}. ${ACCEPT_LOSS}`,
-    );
   if (differsInRemovals(deletion, stored))
     return keep(
       "predates_removal",
       `${node} has not rejoined since a forced removal, so its data may be the only copy of lost commits`,
       rejoin,
     );
-  const restores = [stored.restoreTerm, cluster.restoreTerm ?? TERM_NONE];
+  const restores = [stored.restoreTerm, cluster.restoreTerm];
   if (!isWitness && restores.some((term) => term > stored.settledRestore))
     return keep(
       "previous_data_needed",
@@ -184,7 +178,7 @@ function isMember({ node, cluster: { ruleset } }: NodeDataDeletion): boolean {
 
 /** Terms prove nothing here, because both sides of a fork may have used them. */
 function differsInRemovals({ cluster: { removedNodes } }: NodeDataDeletion, stored: StoredFacts): boolean {
-  return removedNodes !== null && !sameItems([...removedNodes].sort(), [...stored.removedNodes].sort());
+  return !sameItems([...removedNodes].sort(), [...stored.removedNodes].sort());
 }
 
 /**
@@ -235,7 +229,7 @@ function whyKeepForceRemovedData({ isLossSaved, acceptsLoss }: ForceRemovedDataD
   return keep(
     "loss_not_saved",
     "the old data may hold the only copy of commits that were not saved",
-    "run quorate lost-commits and copy what is needed, then repeat the command with Quorate 0.3.0 or later",
+    "run quorate lost-commits and copy what is needed, then repeat the command",
   );
 }
 

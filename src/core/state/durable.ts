@@ -1,4 +1,4 @@
-import { PROMISES_KEPT, TERM_REAL_MAX } from "../limits.js";
+import { PROMISES_KEPT } from "../limits.js";
 import type { Divergence } from "../messages/forks.js";
 import type { Attempt, Pause, PromiseRecord, Relocation } from "../messages/nodes.js";
 import { NEVER_PAUSED, SIDECAR_START_UNKNOWN } from "../messages/nodes.js";
@@ -140,26 +140,6 @@ export function initialDurable(cluster: string, node: NodeId, incarnation: Incar
     joining: TERM_NONE,
     hadData: false,
     pause: NEVER_PAUSED,
-  };
-}
-
-/**
- * Drops a promise that no leader can ever have needed (`TERM_REAL_MAX`). Older sidecars promised any term to any
- * sender, so one message could exhaust all terms. The previous promise applies again. If the file does not contain it,
- * the node does not vote until it has caught up.
- */
-export function dropImpossiblePromise(durable: Durable): Durable {
-  if (durable.promise.term <= TERM_REAL_MAX && durable.promotionStarted <= TERM_REAL_MAX) return durable;
-  const promises = durable.promises.filter(({ term }) => term <= TERM_REAL_MAX);
-  const last = promises.at(-1)?.term;
-  const term = last ?? TERM_NONE;
-  return {
-    ...durable,
-    promises,
-    promise: { term, attempt: null },
-    promotionStarted: durable.promotionStarted <= TERM_REAL_MAX ? durable.promotionStarted : term,
-    nonVoter: durable.nonVoter || last === undefined,
-    rewindsFrom: undefined,
   };
 }
 

@@ -15,7 +15,7 @@ export interface LeaseState {
   readonly requestedMs: number | null;
   /** Leader: the grants received in this term, and until when it may rely on each. */
   readonly received: Readonly<Record<NodeId, ReceivedLease>>;
-  /** Leader: the replication lease that each follower honors in this term. 0 for a sidecar before 0.7.0. */
+  /** Leader: the replication lease that each follower honors in this term. 0 if it honors none. */
   readonly honored: Readonly<Record<NodeId, { readonly incarnation: Incarnation; readonly ms: number }>>;
   /** Leader that is not yet established: leases that earlier leaders may still hold. */
   readonly awaited: readonly AwaitedLease[];

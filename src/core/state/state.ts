@@ -11,7 +11,6 @@ import type { History } from "../wal/history.js";
 import type { Position, Term } from "../wal/position.js";
 import { type AutomaticActions, NO_AUTOMATIC_ACTIONS } from "./automatic_actions.js";
 import type { Durable } from "./durable.js";
-import { dropImpossiblePromise } from "./durable.js";
 import type { Election } from "./election.js";
 import type { Leading, Progress } from "./leading.js";
 import { NO_PROGRESS } from "./leading.js";
@@ -167,8 +166,8 @@ export interface PendingRecruit {
   /** The arrival time of the first call. */
   readonly sinceMs: number;
   readonly calls: readonly string[];
-  /** From the last call; see `RecruitRequest`. Null if the coordinator runs an earlier version. */
-  readonly acceptsUnreplayed: boolean | null;
+  /** From the last call; see `RecruitRequest`. */
+  readonly acceptsUnreplayed: boolean;
 }
 
 export interface Following {
@@ -202,6 +201,8 @@ export interface Peer {
   readonly status: NodeStatus | null;
   readonly connected: boolean;
   readonly lost: string | null;
+  /** The peer was last seen with this version of Quorate, which is too old. `status` is from before that. */
+  readonly unsupportedVersion?: string;
   /** The time since which the peer has been coordinating its current term. */
   readonly electingSinceMs: number;
   /** The last promise that this incarnation reported, and the sidecar start that reported it. */
@@ -213,8 +214,7 @@ export interface Peer {
 }
 
 /** The state at sidecar startup: the state file, and no information from other nodes. */
-export function initialState(config: NodeConfig, onDisk: Durable, data: StartupData, nowMs: number): State {
-  const durable = dropImpossiblePromise(onDisk);
+export function initialState(config: NodeConfig, durable: Durable, data: StartupData, nowMs: number): State {
   return {
     config,
     durable,

@@ -14,7 +14,6 @@ export interface RulesetOutput {
     readonly policy?: PolicyOutput | undefined;
     /** The members. */
     readonly cohort: readonly string[];
-    /** Absent in responses from earlier versions, whose policies use no labels. */
     readonly members?: readonly { readonly id: string; readonly labels: Labels; readonly lead: boolean }[] | undefined;
   } | null;
   readonly nodes: readonly {

@@ -14,7 +14,7 @@ export interface OutageRecord {
   readonly to_unix_ms: number;
   /** The sidecar was down for part of the time, so the old leader may have served for longer. */
   readonly upper_bound: boolean;
-  /** For how much of that time the primary was suspended, if it then resumed. Since 0.5.0. */
+  /** For how much of that time the primary was suspended, if it then resumed. */
   readonly suspended_ms?: number | undefined;
 }
 

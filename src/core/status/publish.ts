@@ -5,6 +5,7 @@ import { hasPassed } from "../state/clock.js";
 import type { Peer, State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { isLeaseRenewalDue } from "../term/lease_held.js";
+import { runsBesidePreviousRelease } from "../view/peers.js";
 import { buildStatus, leaseParts } from "./status.js";
 import { diffStatus, type StatusDiff } from "./status_diff.js";
 
@@ -100,6 +101,7 @@ function isUnchangedButLease(cached: CachedStatus, { durable, volatile: v }: Sta
   )
     return false;
   if (was.peers === v.peers) return true;
+  if (runsBesidePreviousRelease(cached) !== runsBesidePreviousRelease({ volatile: v })) return false;
   // A status includes the peer records, but not the contact times. Peers are only ever added, so their order is stable.
   const peers = Object.values(v.peers);
   return peers.length === cached.seen.length && peers.every((peer, i) => peer.seen === cached.seen[i]);

@@ -16,6 +16,7 @@ import type { Problem, WalDamage } from "../messages/postgres_facts.js";
 import type { NodeReasonCode } from "../messages/status_codes.js";
 import { RECOVERY_PENDING, STATE_DAMAGED, type UnmanagedPostgres } from "../messages/unmanaged.js";
 import { enforcementFor } from "../quorum/enforcement.js";
+import { NEW_WARNINGS } from "../releases.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import { sameFields } from "../shallow_equal.js";
 import { LOCATION_SUPERSEDED } from "../state/durable.js";
@@ -36,7 +37,7 @@ import { isSuspended, knownQuorumLsn, rejectsClients } from "../view/leadership.
 import { lostWalProblem, lostWalProblems } from "../view/lost_wal.js";
 import { FORCE_REMOVED_HINT, mayCoordinate, reachableMembers } from "../view/membership.js";
 import { isStarved } from "../view/overload.js";
-import { allPeerRecords, isFresh } from "../view/peers.js";
+import { allPeerRecords, isFresh, runsBesidePreviousRelease } from "../view/peers.js";
 import { currentPosition, pendingSettingsOf, postgresState } from "../view/postgres.js";
 import { regionEvidence } from "../view/region_evidence.js";
 import { relayStatusOf } from "../view/relays.js";
@@ -45,7 +46,6 @@ import { repairHint } from "../view/repair_hint.js";
 import { restoredInPlaceProblems } from "../view/restored_in_place.js";
 import { recordProblems } from "../view/ruleset_record.js";
 import { bootstrapText, hasVote, isBootstrapDisabled, walEvidence } from "../view/self.js";
-import { sharesSlotWithFormerServer } from "../view/slot_owners.js";
 import { offersSoleSlots } from "../view/sole_slots.js";
 import { describeLostData, type Standing, standingOf } from "../view/standing.js";
 import { mayHaveFormerPrimary, supervisedUntil } from "../view/supervision.js";
@@ -134,12 +134,6 @@ export function buildStatus(state: State, before?: NodeStatus): NodeStatus {
     pause: durable.pause,
     change: leading === null ? null : summarizeChange(leading),
     enforced: leading === null ? null : reuseIfUnchanged(before?.enforced, enforcedSettingOf(leading, config.self)),
-    takesAnyName: true,
-    takesAnyRules: true,
-    knowsGivenUp: true,
-    knowsWitnesses: true,
-    lowersParameters: true,
-    knowsRegions: true,
     restoreTerm: durable.restoreTerm ?? TERM_NONE,
     interlocks: postgres.interlocks,
     receiverBusy: postgres.streaming && (postgres.receiverBusy || isStarved(state, "replication")),
@@ -257,7 +251,8 @@ function collectProblems(state: State): readonly Problem[] {
     ...(state.volatile.postgres.takeover?.problems ?? []),
   ];
   const { problems } = state.volatile.postgres;
-  return own.length === 0 ? problems : [...own, ...problems];
+  const all = own.length === 0 ? problems : [...own, ...problems];
+  return runsBesidePreviousRelease(state) ? all.filter(({ code }) => !NEW_WARNINGS.has(code)) : all;
 }
 
 interface NodeReason {
@@ -318,12 +313,6 @@ function describeStanding(state: State, standing: Standing): NodeReason | null {
 
 function describeCatchUp(state: State, standing: Standing): string {
   if (state.durable.lostWal !== undefined) return lostWalProblem(state.durable.lostWal).text;
-  if (sharesSlotWithFormerServer(state))
-    return (
-      `this node was moved, and the sidecar of leader ${state.volatile.following?.leader} is older than 0.8.0, so the ` +
-      "former server can occupy the same replication slot; this node votes once it has streamed for some seconds. " +
-      "Hint: stop PostgreSQL on the former host, or upgrade the leader"
-    );
   return standing === "copied"
     ? "data_dir was copied from another location, and may lack commits that the former server acknowledged; until " +
         "this node has caught up with a leader, an election with it also needs the members that may have them"
@@ -402,7 +391,7 @@ function describeRelocation(state: State): string {
   const unreachableNodes = unaware.filter((id) => !isReachable(id)).join(" and ");
   const next =
     unreachableNodes === ""
-      ? "This should take only a moment, unless they run an older version of Quorate"
+      ? "This should take only a moment"
       : `Hint: start ${unreachableNodes}. If that is impossible, and the former server was stopped for good before it ` +
         `was copied, create the file state/${ONLY_COPY} and restart the sidecar`;
   return (

@@ -88,12 +88,6 @@ const FIELDS: { readonly [K in Exclude<keyof NodeStatus, keyof Findings>]-?: Fie
       ],
   },
   clusterSettings: { shown: (status) => status && JSON.stringify(status) },
-  takesAnyName: NOT_COMPARED,
-  takesAnyRules: NOT_COMPARED,
-  knowsGivenUp: NOT_COMPARED,
-  knowsWitnesses: NOT_COMPARED,
-  lowersParameters: NOT_COMPARED,
-  knowsRegions: NOT_COMPARED,
   restoreTerm: IMMEDIATE,
   branchPoint: { shown: (position) => position?.lsn },
   restarted: {

@@ -8,6 +8,7 @@ import type { FailsafeProof } from "../messages/failsafe.js";
 import type { LeaseGrant } from "../messages/nodes.js";
 import type { RecordedPrimary } from "../messages/postgres_facts.js";
 import type { NodeIdentity } from "../ruleset/members.js";
+import type { NodeId } from "../ruleset/ruleset.js";
 import type { Leading } from "../state/leading.js";
 import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
@@ -22,7 +23,7 @@ export function requestedReplicationMs({ config, volatile: { leading, lease } }:
   return Math.max(config.timings.replicationLeaseMs, ...inherited);
 }
 
-/** A grant without `replicationMs` is from a sidecar before 0.7.0. */
+/** A follower whose grant has no `replicationMs` honors no replication lease. */
 export function recordHonored(ctx: StepContext, { id, incarnation }: NodeIdentity, grant: LeaseGrant): void {
   const { leading, lease } = ctx.volatile;
   // An echo of the previous sidecar's request may be outdated.
@@ -33,7 +34,14 @@ export function recordHonored(ctx: StepContext, { id, incarnation }: NodeIdentit
   ctx.set({ lease: { ...lease, honored: withEntry(lease.honored, id, { incarnation, ms }) } });
 }
 
-/** The members whose flush positions extend the lease, and by how much. Null while any member has an older version. */
+/** The server of a follower that was downgraded to an unsupported version keeps streaming, but that proves nothing. */
+export function dropHonored(ctx: StepContext, id: NodeId): void {
+  const { lease } = ctx.volatile;
+  const honored = Object.fromEntries(Object.entries(lease.honored).filter(([follower]) => follower !== id));
+  ctx.set({ lease: { ...lease, honored } });
+}
+
+/** The members whose flush positions extend the lease, and by how much. Null while any member honors none. */
 export function honoringMembers(state: State, { ruleset }: Leading): RecordedPrimary["replicationLease"] | null {
   const { lease, peers } = state.volatile;
   const followers: NodeIdentity[] = [];

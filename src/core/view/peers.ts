@@ -2,6 +2,7 @@
 
 import { lookUp } from "../lookup.js";
 import type { NodeStatus, PeerRecord, RecruitReply } from "../messages/nodes.js";
+import { isPreviousRelease } from "../releases.js";
 import type { Incarnation, NodeId } from "../ruleset/ruleset.js";
 import { sameFields } from "../shallow_equal.js";
 import { isUnresponsiveFor } from "../state/clock.js";
@@ -90,4 +91,10 @@ export function reportedIncarnation(ctx: StepContext, id: NodeId): Incarnation |
 export function isUncounted(peer: Peer | undefined): boolean {
   if (peer?.status == null) return isNonVoter(peer);
   return peer.lostPromise || (!reportsVote(peer.status) && peer.status.rewindsFrom === undefined);
+}
+
+export function runsBesidePreviousRelease({ volatile }: Pick<State, "volatile">): boolean {
+  return Object.values(volatile.peers).some(
+    ({ connected, status }) => connected && isPreviousRelease(status?.facts.quorateVersion),
+  );
 }

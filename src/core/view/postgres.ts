@@ -74,7 +74,7 @@ export function postgresState(state: State): PostgresState {
   if (postgres.clone !== null) return "cloning";
   if (postgres.process === "running") return "running";
   if (postgres.data === "absent") return state.durable.hadData ? "failed" : "stopped";
-  // Earlier versions do not count a node whose PostgreSQL is starting. This keeps them from treating the node as empty.
+  // A node whose PostgreSQL is starting is not treated as empty.
   if (postgres.data === "unmanaged") return "starting";
   if (postgres.failures >= 3 || postgres.data === "wal_damaged") return "failed";
   return postgres.op !== null || neverStarted(state) ? "starting" : "stopped";

@@ -1,6 +1,6 @@
 /**
- * Which replication slot a node uses. A relocation has its own slot only if both the node and its leader have version
- * 0.8.0 or later. Otherwise the node shares one with its former server (design/rejoining.md#copied-nodes).
+ * Which replication slot a node uses. Each relocation has its own, except one that was stored before 0.8.0. That node
+ * shares a slot with its former server (design/rejoining.md#copied-nodes).
  */
 
 import { lookUp } from "../lookup.js";
@@ -21,17 +21,13 @@ export function slotOwnerOf({ durable }: Pick<State, "durable">, { id, incarnati
   return relocation === undefined ? { id, incarnation } : { id, incarnation, relocation };
 }
 
-/** The relocation whose slot this node must use with its leader. The leader's status shows which one it provides. */
+/** The relocation whose slot this node must use. A leader provides it only if it has recorded it, as for a member. */
 export function requiredSlotRelocation({ config, durable, volatile }: State): string | undefined {
   const own = slotRelocationOf(durable.moved);
   if (own === undefined || volatile.following === null) return own;
   const status = lookUp(volatile.peers, volatile.following.leader)?.status;
   if (status == null) return volatile.postgres.receiver === null ? own : volatile.postgres.receiver.relocation;
   return slotRelocationOf(status.seen.find(({ node }) => node === config.self)?.moved) === undefined ? undefined : own;
-}
-
-export function sharesSlotWithFormerServer(state: State): boolean {
-  return state.durable.moved?.hasOwnSlot === true && requiredSlotRelocation(state) === undefined;
 }
 
 /** The relocation whose slot this node's server, interim receiver or witness uses now. */

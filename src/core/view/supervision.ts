@@ -22,7 +22,7 @@ export function supervisedUntil(state: Pick<State, "config" | "durable">): Term 
   return mayHaveFormerPrimary(state) ? TERM_NONE : state.durable.promotionStarted;
 }
 
-/** A sidecar before 0.8.0 does not report `copied`, but has no vote after a relocation. */
+/** A state file from before 0.8.0 lacks `copied`, but the node has no vote after its relocation. */
 export function isFromCopy({ copied, moved, voter }: NodeStatus): boolean {
   return copied === true || (moved !== undefined && !voter);
 }

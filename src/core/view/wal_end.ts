@@ -28,9 +28,8 @@ export function restartReasonForRecruitment(ctx: StepContext): string | null {
   const { pending, catchUp, postgres } = ctx.volatile;
   if (pending === null || postgres.finalPosition?.restarted !== false) return null;
   const { timeline } = catchUp?.request.position ?? postgres.finalPosition.position;
-  // An older coordinator would let followers stream from this node before its promotion, and a later timeline lacks the
-  // rest of the record.
-  const mustDiscard = pending.acceptsUnreplayed === null || timeline !== postgres.finalPosition.position.timeline;
+  // A later timeline lacks the rest of the record.
+  const mustDiscard = timeline !== postgres.finalPosition.position.timeline;
   if (mustDiscard && finalPositionIfRestartable(postgres)?.partialRecord === true)
     return "a partial WAL record follows the last complete one";
   return catchUp === null ? null : restartReasonForTimelines(ctx, [timeline]);

@@ -30,7 +30,6 @@ export const WITHOUT_SQL = {
   },
 } as const satisfies Record<string, Problem>;
 
-/** Sidecars before 0.4.0 rank a node by this code. */
 export const recoveryDeferred = (node: string): Problem => ({
   code: WITHOUT_SQL.recovering.code,
   text:

@@ -31,7 +31,7 @@ export function lowestDataNodeLsn({ config, volatile }: State): Lsn | null {
 
 /**
  * The start of the WAL that a restore from the backup repository would need from this witness. Null if its leader has no
- * backups, or runs a version before 0.6.0.
+ * backups.
  */
 export function unarchivedLsn({ volatile: { following, peers } }: State): Lsn | null {
   const status = following && lookUp(peers, following.leader)?.status;

@@ -196,7 +196,6 @@ export function registerLeave(leave = leaveCluster) {
   return (program: Command, context: CliContext): void => {
     const command = program
       .command("uninstall")
-      .alias("leave")
       .argument("[node]", "node name (default: the local node)")
       .description("convert the local node to plain PostgreSQL, to uninstall Quorate")
       .option("--standby [conninfo]", "configure a standby, using this connection string as primary_conninfo")

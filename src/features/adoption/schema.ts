@@ -27,7 +27,7 @@ export const adoptShape = z.looseObject({
       system_identifier: z.string(),
       term: count,
       nodes: z.array(z.looseObject({ id, does: z.enum(["leads", "follows", "clones"]) })),
-      /** What the operator must do first. Absent in older versions. */
+      /** What the operator must do first. */
       to_do: z.array(z.looseObject({ reason: z.string(), next_step: z.string() })).optional(),
     })
     .nullable(),

@@ -43,7 +43,6 @@ export function parseRepo(text: string): RepoNumber {
   );
 }
 
-/** A sidecar before 0.4.0 would ignore `repo`, and use the first repository. */
 export async function requireSecondRepository(
   { config, tls }: Cluster,
   repo: RepoNumber | undefined,
@@ -58,7 +57,7 @@ export async function requireSecondRepository(
   throw new CommandFailed(
     EXIT.refused,
     "backup_not_configured",
-    `no second repository is configured on ${lacking.join(", ")}. Hint: upgrade to 0.4.0 or later, add backup.second, and run quorate reload --all.`,
+    `no second repository is configured on ${lacking.join(", ")}. Hint: add backup.second, and run quorate reload --all.`,
   );
 }
 

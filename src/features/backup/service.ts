@@ -306,7 +306,7 @@ function asWitness(leader: RepositoryStatusJson): RepositoryStatusJson {
   return { ...leader, ...aged, repository_up: null, failing: false, verification_failed: false, running: null };
 }
 
-/** Null if the leader runs an older version or has no `backup`. */
+/** Null if the leader has no `backup`. */
 function backupIn(statusJson: string): BackupStatusJson | null {
   try {
     return backupStatusShape.parse((JSON.parse(statusJson) as { readonly backup?: unknown }).backup);

@@ -93,11 +93,7 @@ export class KubernetesNode {
     const { context, lookup, parts } = this;
     const restart = () => this.restart();
     this.adapter = new KubernetesAdapter({ ...context, lookup, restart, report: parts.problems.report });
-    this.claim = watchClaim(context, (problems) => {
-      // An older sidecar would treat the warnings' codes as degraded.
-      const { hasOneVersion } = nodeStateOf(loop.state, null, parts.config);
-      parts.problems.report("kubernetes_claim", hasOneVersion ? problems : []);
-    });
+    this.claim = watchClaim(context, (problems) => parts.problems.report("kubernetes_claim", problems));
     this.watched = { loop, source };
     if (hasRole(loop.state)) this.settlesUntilMs = performance.now() + SETTLE_MS;
     this.afterStep();

@@ -1,4 +1,4 @@
-import { type Command, Option } from "commander";
+import type { Command } from "commander";
 import { CommandFailed, EXIT } from "../../admin_client/errors.js";
 import { LOGIN_VARIABLES, restoreClientSettings, warnAboutPassword } from "../../cli/arguments/client_login.js";
 import { addCommonOptions } from "../../cli/arguments/options.js";
@@ -30,7 +30,6 @@ Exit codes: 0 done, 1 failed (verify: not passed), 3 no sidecar answered, 4 refu
 export function registerMigration(program: Command, context: CliContext): void {
   const migrationCommand = program
     .command("migrate")
-    .alias("move")
     .description("migrate all databases online to another cluster (major version upgrade)")
     .addHelpText("after", EXAMPLES);
   const add = (name: string, text: string, action: Action): Command => {
@@ -58,7 +57,6 @@ export function registerMigration(program: Command, context: CliContext): void {
   add("check", "run preflight checks: report blockers and objects that would not be migrated", runCheck);
   add("start", "copy roles, schemas and rows, and start logical replication", runStart)
     .option("--resync", "drop the copy on the target and copy everything again")
-    .addOption(new Option("--anew").implies({ resync: true }).hideHelp())
     .option("--convert", "convert the databases to the encoding and locale of the target");
   add("status", "show copy progress, replication lag and errors", runStatus).option(
     "--wait",
@@ -74,12 +72,10 @@ export function registerMigration(program: Command, context: CliContext): void {
         "cut over although the source is permanently lost; with --force, even if the copy is incomplete",
       )
       .option("-y, --yes", "confirm --source-lost without a prompt"),
-    add("back", "roll back to the source, with everything written since the cutover", runCutover("back"))
-      .option(
-        "--discard-schema-changes",
-        "roll back despite schema changes on the target, which are not applied to the source",
-      )
-      .addOption(new Option("--leave-definitions").implies({ discardSchemaChanges: true }).hideHelp()),
+    add("back", "roll back to the source, with everything written since the cutover", runCutover("back")).option(
+      "--discard-schema-changes",
+      "roll back despite schema changes on the target, which are not applied to the source",
+    ),
   ];
   for (const cutover of cutovers) addCutoverOptions(cutover);
   for (const command of migrationCommand.commands.filter((each) => ["check", "start", "switch"].includes(each.name())))

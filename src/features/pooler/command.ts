@@ -98,13 +98,11 @@ export function registerPooler({ check, drain, start } = ADAPTERS) {
       .option("--pinned <name...>", "do not report these databases, which intentionally point at one node")
       .option("--reads <name=database...>", "route these databases to the standbys")
       .option("--target-config <file>", "configuration of the target cluster of quorate migrate")
-      .addOption(new Option("--also <file>").hideHelp())
       .option("--from <host:port>", "address of the standalone PostgreSQL server that is the source of quorate migrate")
       .addOption(
         new Option("--name <name>", "name of this pooler in quorate status").default(hostname(), "the host name"),
       )
       .addHelpText("after", EXAMPLES);
-    command.on("option:also", (file: string) => command.setOptionValue("targetConfig", file));
     addCommonOptions(command, "node whose certificate to use").action(async (options: PoolerOptions) => {
       if (options.check === true) return runCheck(context, options, check);
       if (options.drain !== undefined) return runDrain(context, options, drain);

@@ -44,7 +44,7 @@ export async function surveyNodes(cluster: Cluster): Promise<Survey> {
   }
 }
 
-/** A sidecar before 0.8.0 rejects the request. Like a failed login, that is no evidence. */
+/** A failed request, like a failed login, is no evidence. */
 async function askForPrimary(cluster: Cluster, node: NodeConfig, signal: AbortSignal): Promise<ServingPrimary | null> {
   const reply = await callJsonRpc(cluster, node, LAST_COPY_RPC, { kind: "find_primaries" }, PROBE_MS, signal);
   const [primary] = reply.ok && reply.result?.kind === "primaries" ? reply.result.nodes : [];

@@ -52,7 +52,6 @@ interface ForceRemoveOptions extends CommonOptions {
 export function registerForceRemove(program: Command, context: CliContext): void {
   const command = program
     .command("force-remove")
-    .alias("give-up")
     .argument("[id...]", "members that are permanently lost")
     .description("force-remove lost members after quorum loss (disaster recovery; may lose data)")
     .option(
@@ -163,7 +162,6 @@ Exit codes: 0 the list is complete, 1 it may be incomplete (see the output), 3 n
 export function registerLost(program: Command, context: CliContext): void {
   const command = program
     .command("lost-commits")
-    .alias("lost")
     .description("list the commits that a forced removal discarded, and save their WAL")
     .option("--rows", "print the last version of each row that the transactions inserted or updated")
     .option("--term <number>", "select the forced removal of this term (default: the latest)")
@@ -202,7 +200,6 @@ interface RejoinFlags extends CommonOptions {
 export function registerRejoin(program: Command, context: CliContext): void {
   const command = program
     .command("readmit")
-    .alias("rejoin")
     .argument("[id...]", "nodes to add again (default: all reachable force-removed nodes and their observers)")
     .description("add force-removed nodes again, keeping their old data")
     .option("--dry-run", "show the plan without making changes")

@@ -54,7 +54,7 @@ export const forceRemovalShape = z.looseObject({
     .nullable(),
   /** After a forced removal: like that of the plan, but includes WAL that the leader fetched from an observer. */
   missing_after: missingAfter,
-  /** Replaces `plan` if one node is kept without an election. Since 0.6.0. */
+  /** Replaces `plan` if one node is kept without an election. */
   last_copy: lastCopyPlanShape.optional(),
   next_step: z.string().nullable().optional(),
 });

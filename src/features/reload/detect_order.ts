@@ -71,7 +71,7 @@ export class DetectOrder {
   }
 }
 
-/** Each node reloads its own file. The local one stands in for it on a sidecar before 0.8.0. */
+/** Each node reloads its own file. The local one stands in for it if the sidecar reports no value. */
 async function readDetect(config: ClusterConfig, node: NodeConfig, tls: TlsMaterial | null): Promise<Detect | null> {
   const reply = await fetchRunningConfig(config, node, tls);
   if (!reply.ok) return null;

@@ -4,7 +4,6 @@ import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { loadConfig } from "../../config/load.js";
 import { formatProblem } from "../../config/problems.js";
 import { loadProblemLocator } from "../../config/source.js";
-import { checkSidecarVersions, type SidecarVersion } from "../../config/version_requirements.js";
 import type { AdminRefusal, AdminRefusalCode } from "../../core/messages/admin_requests.js";
 import { checkReloadSafety, type ReloadClusterStatus } from "../../core/status/reload_refusal.js";
 import { inKubernetes } from "../../platform/deployment.js";
@@ -27,8 +26,6 @@ export interface RereadOptions {
   readonly privileged: PrivilegedResources | null;
   /** Null if the sidecar has only just started. */
   readonly observed: ReloadClusterStatus | null;
-  /** By default the nodes of `observed`. */
-  readonly versions?: readonly SidecarVersion[];
   readonly force: boolean;
   /** The content that `automatic.reload` has read. Without it, the file is read now. */
   readonly text?: string;
@@ -38,7 +35,6 @@ export async function rereadConfiguration({
   current,
   privileged,
   observed,
-  versions = observed?.nodes ?? [],
   force,
   text,
 }: RereadOptions): Promise<RereadResult> {
@@ -65,14 +61,6 @@ export async function rereadConfiguration({
   if (node === undefined)
     return refused("configuration_refused", `node ${id}, which this sidecar runs, is not defined in ${file}`, fixHint);
   const next = { config: read.config, node };
-  const older = checkSidecarVersions({
-    self: id,
-    running: current.config,
-    next: read.config,
-    observed: versions,
-    force,
-  });
-  if (older !== null) return { kind: "refused", refusal: older };
   const restartReason =
     describeUnreloadableChange(current, next) ??
     (privileged === null ? null : reasonReloadNeedsRoot(current.node, node, privileged));

@@ -20,7 +20,6 @@ import { readText } from "../../config/text.js";
 import { SIDECAR_CALLS, sendAdminRequest } from "../../grpc/admin_request_client.js";
 import type { HandoverJson, ReloadAllJson } from "../../json_output/operation_schemas.js";
 import type { StatusJson } from "../../json_output/schemas.js";
-import { inKubernetes } from "../../platform/deployment.js";
 import { deadlineAfter, pollUntil } from "../../platform/polling.js";
 import type { TlsMaterial } from "../../platform/tls/material.js";
 import { diffDocuments } from "../settings/decide.js";
@@ -178,8 +177,7 @@ async function reloadNode(
   const pidBefore = status?.nodes.find((entry) => entry.id === id)?.postmaster_pid ?? null;
   const to = { ...requestTarget(config, node, tls), deadlineMs: RESPONSE_TIMEOUT_MS };
   const reply = await sendAdminRequest(to, SIDECAR_CALLS.reload, { force, cause });
-  if (!reply.ok)
-    return { ...emptyResult(node), reason: reply.unimplemented ? unsupportedVersionMessage(node) : reply.reason };
+  if (!reply.ok) return { ...emptyResult(node), reason: reply.reason };
   if (reply.result.kind === "refused") return { ...emptyResult(node), refusal: refusalJson(reply.result.refusal) };
   if (!before.ok) return { ...emptyResult(node), reason: before.reason };
   report(`${id}: configuration accepted; restarting the sidecar`);
@@ -225,12 +223,4 @@ async function reloadNode(
   const source = read?.kind === "read" ? new ConfigSource(config.file, read.text) : null;
   const changed_keys = changedKeys(id, values, after.values, source).filter(({ key }) => !notApplied.has(key));
   return { ...result, changed_keys, file_differs, ok: true };
-}
-
-function unsupportedVersionMessage({ id, host }: NodeConfig): string {
-  if (inKubernetes()) return `the sidecar runs an older version of Quorate. Hint: run kubectl delete pod ${id}`;
-  return (
-    `the sidecar runs an older version of Quorate that can only be reloaded locally. Hint: on ${host}, run sudo ` +
-    `quorate reload --node ${id}`
-  );
 }

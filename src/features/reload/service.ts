@@ -100,7 +100,6 @@ export class AutomaticReload {
           current,
           privileged,
           observed: null,
-          versions: this.snapshot().nodes,
           force: false,
           text,
         }),

@@ -1,4 +1,4 @@
-import { type Command, InvalidArgumentError, Option } from "commander";
+import { type Command, InvalidArgumentError } from "commander";
 import { requireNodeByName } from "../../admin_client/configuration/lookup.js";
 import { requireTerminal } from "../../admin_client/confirmation.js";
 import { type Cluster, writeLines } from "../../admin_client/context.js";
@@ -67,7 +67,6 @@ export function registerRestore(program: Command, context: CliContext): void {
     .option("--to-xid <xid>", "recover up to the commit of this transaction")
     .option("--to-name <name>", "recover up to the last restore point with this name")
     .option("--before", "stop just before the time, record or transaction instead of including it")
-    .addOption(new Option("--exclusive").implies({ before: true }).hideHelp())
     .option("--timeline <number>", "follow this timeline, such as one that a restore abandoned", parseTimeline)
     .option("--backup <label>", "base backup to begin with (default: the newest before the target)")
     .option("--repo <number>", "restore from repository 1 or 2 (default: the one whose WAL reaches further)", parseRepo)

@@ -40,11 +40,6 @@ export function planCommit(
   },
   now: Date,
 ): Planned {
-  const older = responses.filter((each) => each.state === null && each.isOlder).map(({ id }) => id);
-  if (older.length > 0) {
-    const reason = `the version of Quorate on ${older.join(" and ")} does not support restores`;
-    return refuse("earlier_version", reason, "upgrade Quorate on all nodes, then retry", older);
-  }
   const states = statesOf(responses);
   const current = leaderOf(states) ?? [...states].sort((a, b) => comparePositions(positionOf(b), positionOf(a)))[0];
   // The leader comes first, because it has the newest WAL when it is fenced.
@@ -182,7 +177,7 @@ function discardedAfter({ states, current, until }: Facts, after: string | null,
 
 export type StateResponse =
   | { readonly id: string; readonly state: RestoreStateJson }
-  | { readonly id: string; readonly state: null; readonly reason: string; readonly isOlder: boolean };
+  | { readonly id: string; readonly state: null; readonly reason: string };
 
 export function statesOf(responses: readonly StateResponse[]): RestoreStateJson[] {
   return responses.flatMap(({ state }) => state ?? []);

@@ -35,7 +35,7 @@ export async function checkCopyConfiguration(
   return compareMaskingFiles(hosts);
 }
 
-/** Also covers a sidecar of 0.7.0, and a file that was edited only on the command's host. */
+/** Also covers a file that was edited only on the command's host. */
 export async function checkLoaded(
   context: Pick<AdminContext, "env">,
   { config, tls }: Cluster,

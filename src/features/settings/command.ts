@@ -10,7 +10,7 @@ const actions = () => import("./command/actions.js");
 const EXIT_CODES = `
 
 Exit codes: 0 applied on every reachable data node, or no changes; 1 outcome unknown, not applied everywhere, or the
-restart failed; 3 no sidecar responded; 4 refused for now (no leader, older sidecars, a concurrent or unconfirmed
+restart failed; 3 no sidecar responded; 4 refused for now (no leader, a concurrent or unconfirmed
 change); 64 usage error; 78 invalid settings; 130 interrupted. A script may retry after 1, 3 and 4.`;
 
 const SET_HELP = `

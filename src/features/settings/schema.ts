@@ -19,7 +19,7 @@ export const RESOURCES_RPC = {
     cpus: limits,
     /** The size of /dev/shm. Null if there is none. */
     shmBytes: z.number().nullable(),
-    /** The pool of huge pages of the default size. Since 0.8.0. */
+    /** The pool of huge pages of the default size. */
     hugePoolBytes: z.number().optional(),
     /** `spaceBytes` is 0 if it is unknown. */
     wal: z.object({ spaceBytes: z.number(), segmentBytes: z.number(), keepBytes: z.number() }),

@@ -9,9 +9,7 @@ export function renderSilences({ detect_ms, recommended_detect_ms, nodes, unavai
   const current = formatSeconds(detect_ms);
   const lines = [
     renderFields(nodes.map((node) => [node.id, describeNode(node)])),
-    ...(unavailable.length === 0
-      ? []
-      : [`no records from ${unavailable.join(", ")}: unreachable, or older than 0.6.0`]),
+    ...(unavailable.length === 0 ? [] : [`no records from ${unavailable.join(", ")}: unreachable`]),
     recommended_detect_ms === null
       ? `nothing recorded so far needs a timings.detect above ${current}`
       : `to tolerate this on a primary, raise timings.detect from ${current} to ${recommended_detect_ms / 1000}s; ` +

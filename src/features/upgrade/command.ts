@@ -11,7 +11,7 @@ import type { CliContext } from "../../cli/context.js";
 import { type ApprovalOptions, printText, runOperation } from "../../cli/operation.js";
 import { findCandidates } from "../backup/client.js";
 import { awaitFirstBackup, hasRecentBackup } from "./command/backups.js";
-import { type Followed, fetchUpgradeStates, followUpgrade, refuseOldSidecars } from "./command/follow.js";
+import { type Followed, fetchUpgradeStates, followUpgrade } from "./command/follow.js";
 import { slotsWouldBeLost } from "./decide.js";
 import { UPGRADE_RPC, type UpgradeJson, type UpgradeRequest } from "./schema.js";
 import { renderRehearsal, renderUpgrade } from "./text.js";
@@ -73,7 +73,6 @@ async function upgrade(context: CliContext, cluster: Cluster, options: UpgradeOp
     throw new CommandFailed(EXIT.refused, "no_leader", "no established leader responded. Hint: run quorate status.");
   if (states.find(({ node }) => node === leader.id)?.major === to)
     return { ...NOTHING, outcome: "not_needed", to, plan: null };
-  refuseOldSidecars(states.filter((state) => state.compares_nodes !== true).map(({ node }) => node));
   if (!dryRun && options.yes !== true) requireTerminal(context);
   const begin = async (request: UpgradeRequest) =>
     (await sendJsonRequest(cluster, leader, UPGRADE_RPC, request, { expected: "started", deadlineMs: REQUEST_MS })).id;

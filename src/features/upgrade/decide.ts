@@ -63,9 +63,3 @@ export function slotsWouldBeLost(slots: readonly string[]): Failure {
     hint: "add --drop-slots, and resynchronize them afterwards",
   });
 }
-
-export function sidecarsTooOld(nodes: readonly string[]): Failure {
-  return new Failure("old_sidecar", "a major upgrade needs Quorate 0.6.0 or later on every node", {
-    hint: `upgrade Quorate on ${nodes.join(", ")}`,
-  });
-}

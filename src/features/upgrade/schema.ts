@@ -14,8 +14,8 @@ export type OutdatedExtension = z.infer<typeof extension>;
 const index = z.object({ database: z.string(), schema: z.string(), name: z.string(), reason: z.string() });
 export type AffectedIndex = z.infer<typeof index>;
 
-/** Absent in 0.5.0, which compares neither the formats of the nodes nor checks Debian's registration. */
-const comparesNodes = z.boolean().optional();
+/** Without it, 0.8.0 takes the sender for an older sidecar, and refuses the upgrade. */
+const comparesNodes = z.literal(true);
 
 const report = z.object({
   from: count,
@@ -130,15 +130,14 @@ const response = z.discriminatedUnion("kind", [
     kind: z.literal("checked"),
     role: z.enum(["data", "witness", "delayed"]),
     version: z.string(),
-    /** Empty on a witness. Both are absent in 0.5.0. */
-    format: z.record(z.string(), z.number()).optional(),
+    /** Empty on a witness. */
+    format: z.record(z.string(), z.number()),
     lost_slots: z.array(z.string()).optional(),
   }),
   z.object({
     kind: z.literal("tried"),
     stage_ms: z.number(),
     outdated_extensions: z.array(extension),
-    /** Since 0.7.0. */
     warnings: z.array(z.string()).optional(),
   }),
   z.object({ kind: z.literal("voted"), vote }),

@@ -8,7 +8,6 @@ import { Job } from "../../sidecar/node/jobs.js";
 import type { LocalRequests } from "../../sidecar/node/local_requests.js";
 import { handleRpc, type NodeContext, type Service } from "../../sidecar/node/service.js";
 import { Witness } from "../../witness/witness.js";
-import { sidecarsTooOld } from "./decide.js";
 import {
   type RehearsalReport,
   UPGRADE_RPC,
@@ -120,8 +119,6 @@ export class UpgradeService implements Service {
     try {
       if (request.kind === "rehearse" || request.kind === "start")
         return { kind: "started", id: this.begin(request).id };
-      if (request.kind === "check" && request.compares_nodes !== true)
-        throw sidecarsTooOld([this.context.core.loop.state.volatile.following?.leader ?? "the leader"]);
       if (request.kind !== "vote") return await this.participant.handle(request);
       return { kind: "voted", vote: await this.options.file.apply(request.id, request.message) };
     } catch (error) {

@@ -73,7 +73,7 @@ export const refusal = message<AdminRefusal, pb.ChangeRefusal>(refusalFields);
 
 const releasedCode: Field<AdminRefusalCode, pb.HandoverRefused> = named("code", refusalFields.code);
 
-/** A command before 0.4.0 would take a refusal with a newer code for an unknown outcome. */
+/** 0.8.0 sends `target_unfit` only in `exact_code`. */
 const handoverCode: Field<AdminRefusalCode, pb.HandoverRefused> = {
   set(wire, code) {
     const isNew = code === "target_unfit";

@@ -16,6 +16,7 @@ import type {
 } from "../../core/messages/nodes.js";
 import type { Credentials } from "../../core/ports.js";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
+import { TERM_NONE } from "../../core/wal/position.js";
 import * as admin from "../gen/quorate/v1/admin.js";
 import type * as cluster from "../gen/quorate/v1/cluster.js";
 import * as pb from "../gen/quorate/v1/consensus.js";
@@ -50,8 +51,10 @@ import {
   named,
   oneOf,
   orAbsent,
+  orElse,
   orEmpty,
   orNull,
+  present,
   when,
 } from "./table.js";
 
@@ -102,7 +105,7 @@ export const recruitRequest = codec(
     attempt,
     seen: orNull(seen),
     adopts: orAbsent(systemIdentifier),
-    acceptsUnreplayed: orAbsent(flag),
+    acceptsUnreplayed: present(flag),
     restores: trueOrAbsent,
     removes: orEmpty(listOf(nodeId, WIRE_LIMITS.members)),
   }),
@@ -122,7 +125,7 @@ const answer = message<RecruitReply, pb.RecruitAnswer>({
   conditionalVote: trueOrAbsent,
   committed: orAbsent(position),
   discardedTerm: orAbsent(term),
-  fencedUntil: orAbsent(term),
+  fencedUntil: orElse(term, TERM_NONE),
   voter: flag,
   incarnation: token,
   systemIdentifier: orNull(systemIdentifier),
@@ -246,7 +249,7 @@ const port = checked(count, (value) => (value >= 1 && value <= 65_535 ? undefine
 
 const address = message<Address, pb.Address>({ host, port });
 
-/** The advertised address and sidecar start id of a subscribing node. Null if an older version did not send them. */
+/** The advertised address and sidecar start id of a subscribing node. */
 export interface WatchingNode {
   readonly address: Address | null;
   readonly sidecarStart: string | null;

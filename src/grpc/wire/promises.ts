@@ -50,10 +50,7 @@ export const seen = arranged(
   ({ promise: made, ...rest }) => ({ ...rest, ...made }),
 );
 
-/**
- * Older versions reject the whole message if it has a node name that is not plain. Such entries go into `more`, which
- * they ignore.
- */
+/** 0.8.0 sends the entries whose node name is not portable only in `more`, so both fields must be read. */
 function byName<T, V>(kind: Kind<T, V>, nameOf: (value: T) => NodeId) {
   const list = listOf(kind, WIRE_LIMITS.members);
   return <K extends string>(plain: K, more: K): Field<readonly T[], Record<K, V[]>> => ({

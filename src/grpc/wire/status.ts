@@ -11,6 +11,7 @@ import type { ProblemCode } from "../../core/messages/status_codes.js";
 import type { Takeover, TakeoverRisk } from "../../core/messages/takeover.js";
 import type { WorkStatus } from "../../core/messages/work.js";
 import { isPortableName } from "../../core/ruleset/node_names.js";
+import { TERM_NONE } from "../../core/wal/position.js";
 import * as pb from "../gen/quorate/v1/cluster.js";
 import { change, enforced, facts, problems, settings, unmanaged } from "./facts.js";
 import {
@@ -37,7 +38,7 @@ import {
 import { WIRE_LIMITS } from "./limits.js";
 import { allSeen, leaseAsk, leaseGrant, missingNodes, move, promises } from "./promises.js";
 import { history, records } from "./rulesets.js";
-import { arranged, firstOf, type Kind, listOf, message, named, orAbsent, orEmpty, orNull } from "./table.js";
+import { arranged, firstOf, type Kind, listOf, message, named, orAbsent, orElse, orEmpty, orNull } from "./table.js";
 
 const blocked = message<Blocked, pb.Blocked>({
   code: statusCode(name),
@@ -113,7 +114,7 @@ const changeCount = checked(large, (value) =>
 /** Empty before the first pause or resume request. */
 const nodeIdOrEmpty: Kind<string> = { ...nodeId, read: (wire) => (wire === "" ? "" : nodeId.read(wire)) };
 
-/** The name of the node that received the request goes into `more_by` if older versions would reject it. */
+/** The name of the node that received the request goes into `more_by` if it is not portable, as in 0.8.0. */
 export const pause = arranged(
   message<pb.Pause, pb.Pause>({ paused: flag, number: changeCount, by: nodeIdOrEmpty, moreBy: nodeIdOrEmpty }),
   ({ paused, number, by }: Pause) => {
@@ -123,7 +124,8 @@ export const pause = arranged(
   ({ paused, number, by, moreBy }) => ({ paused, number: Number(number), by: by === "" ? moreBy : by }),
 );
 
-export const status = message<NodeStatus, pb.NodeStatus>({
+/** The status of an unsupported release can be read too, so that its version is reported. */
+const statusFields = message<NodeStatus, pb.NodeStatus>({
   node: nodeId,
   incarnation: token,
   sidecarStart: named("boot", token),
@@ -160,16 +162,15 @@ export const status = message<NodeStatus, pb.NodeStatus>({
   promises,
   seen: allSeen,
   backWithinMs: named("awayMs", ms),
-  // Versions without pause and resume do not send this field.
-  pause: { ...pause, read: (wire) => (wire === undefined ? NEVER_PAUSED : pause.read(wire)) },
+  pause: orElse(pause, NEVER_PAUSED),
   awaitsMs: ms,
   change: orNull(change),
   enforced: orNull(enforced),
   checkpointed: flag,
-  awaitsCheckpoint: orAbsent(flag),
+  awaitsCheckpoint: orElse(flag, false),
   settings,
   problems: named("troubles", problems<ProblemCode>()),
-  interlocks: orAbsent(interlocks),
+  interlocks: orElse(interlocks, {}),
   unloggedTables: count,
   takeover: orAbsent(takeover),
   room: orAbsent(diskSpace),
@@ -178,12 +179,6 @@ export const status = message<NodeStatus, pb.NodeStatus>({
   unreached: orEmpty(listOf(nodeId, WIRE_LIMITS.members)),
   moved: orAbsent(move),
   stepDownReason: named("leftWhy", orAbsent(text)),
-  takesAnyName: trueOrAbsent,
-  takesAnyRules: trueOrAbsent,
-  knowsGivenUp: trueOrAbsent,
-  knowsWitnesses: trueOrAbsent,
-  lowersParameters: trueOrAbsent,
-  knowsRegions: trueOrAbsent,
   upstream: orAbsent(nodeId),
   relays: orEmpty(listOf(relayAssignment, WIRE_LIMITS.members)),
   relaying: orEmpty(listOf(nodeId, WIRE_LIMITS.members)),
@@ -191,7 +186,7 @@ export const status = message<NodeStatus, pb.NodeStatus>({
   acceptsRelay: trueOrAbsent,
   restarted: trueOrAbsent,
   removes: orEmpty(listOf(nodeId, WIRE_LIMITS.members)),
-  restoreTerm: orAbsent(term),
+  restoreTerm: orElse(term, TERM_NONE),
   branchPoint: orAbsent(position),
   witness: orAbsent(message<WitnessWal, pb.WitnessLog>({ from: orNull(lsn) })),
   clusterSettings: orAbsent(clusterSettings),
@@ -207,3 +202,18 @@ export const status = message<NodeStatus, pb.NodeStatus>({
   unmanaged: named("unadopted", orAbsent(unmanaged)),
   replicationTls: orAbsent(tlsOffer),
 });
+
+/** Without these, 0.8.0 takes the sender for an older sidecar, and refuses forced removals and some ruleset changes. */
+const CAPABILITIES = {
+  takesAnyName: true,
+  takesAnyRules: true,
+  knowsGivenUp: true,
+  knowsWitnesses: true,
+  lowersParameters: true,
+  knowsRegions: true,
+} satisfies Partial<pb.NodeStatus>;
+
+export const status: typeof statusFields = {
+  write: (value) => Object.assign(statusFields.write(value), CAPABILITIES),
+  read: statusFields.read,
+};

@@ -48,6 +48,18 @@ export const orAbsent = <T, W>({ write, read }: Kind<T, W>): Kind<T | undefined,
   read: (wire) => (wire === undefined ? undefined : read(wire)),
 });
 
+/** For a field that is optional only in proto/. Its absence is read as `safe`. */
+export const orElse = <T, W>({ write, read }: Kind<T, W>, safe: T): Kind<T, W | undefined> => ({
+  write,
+  read: (wire) => (wire === undefined ? safe : read(wire)),
+});
+
+/** For a field that is optional only in proto/, and has no safe default. */
+export const present = <T, W>({ write, read }: Kind<T, W>): Kind<T, W | undefined> => ({
+  write,
+  read: (wire) => read(required(wire)),
+});
+
 /** Shared by all empty lists: a message has many lists, and most are empty. */
 const NONE: readonly never[] = Object.freeze([]);
 
@@ -91,10 +103,10 @@ export function message<T extends object, W>(
       return wire as W;
     },
     read: (wire) => {
-      const present = required(wire) as Plain;
+      const received = required(wire) as Plain;
       const value: Plain = {};
       for (const { key, get } of fields) {
-        const read = get(present);
+        const read = get(received);
         if (read !== undefined) value[key] = read;
       }
       const errorText = validate(value as T);

@@ -2,14 +2,12 @@ import { isDeepStrictEqual } from "node:util";
 import { REWIND_FROM_BYTES } from "../../core/limits.js";
 import type { OpId, PostgresReport, RunningPostgres } from "../../core/messages/postgres.js";
 import type { TailAction } from "../../core/messages/wal_tail.js";
-import type { Credentials } from "../../core/ports.js";
 import { followerName } from "../../core/quorum/sync_standby_names.js";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
 import type { SlotOwner } from "../../core/ruleset/slot_owner.js";
 import type { Lsn } from "../../core/wal/lsn.js";
 import type { Term } from "../../core/wal/position.js";
 import { RejoinCheck } from "../clone/rejoin_check.js";
-import { readAutoConf } from "../data_directory/auto_conf.js";
 import { precreateFirstSegment } from "../data_directory/first_segment.js";
 import { truncatePartialRecord } from "../data_directory/partial_record.js";
 import type { ActionOf, LocalPostgresOptions, RevokedFacts } from "../local_options.js";
@@ -115,8 +113,6 @@ export class Following {
     const credentials = sources.credentials();
     const control = createPostgresControl(lifecycle.requireInstance());
     const settings = upstreamSettings(this.options, term, address, isRelayed);
-    if (this.followed !== null)
-      settings.primary_conninfo = await this.keepIfEquivalent(settings.primary_conninfo, credentials);
     await Promise.all([
       ensurePassfile(this.options.start, credentials),
       control.setAutoConf(settings),
@@ -125,16 +121,6 @@ export class Following {
     await control.reload();
     this.followed = { leader, term, begins: null, isRelayed };
     this.configuredAddress = address;
-  }
-
-  /**
-   * Up to 0.5.0, `primary_conninfo` contained the password. That alone is no reason to change it: the walreceiver would
-   * stop until replay has caught up, and PostgreSQL logs only new values.
-   */
-  private async keepIfEquivalent(wanted: string, { replicationPassword: password }: Credentials): Promise<string> {
-    const { start } = this.options;
-    const withPassword = wanted.replace(conninfo({ passfile: passfilePath(start) }), () => conninfo({ password }));
-    return (await readAutoConf(start.dataDir)).primary_conninfo === withPassword ? withPassword : wanted;
   }
 
   async setRelayed(op: OpId, { term, nodes }: ActionOf<"set_relayed">): Promise<PostgresReport> {

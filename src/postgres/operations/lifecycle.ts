@@ -13,7 +13,6 @@ import type { Serializer } from "../monitoring/server_access.js";
 import { SettingsMonitor } from "../monitoring/settings_monitor.js";
 import { removeStaleSlots } from "../replication/relay_slots.js";
 import { restoreRoleInSingleUserMode } from "../roles/single_user_repair.js";
-import { allowSidecarRole } from "../server/client_access_options.js";
 import { fence, stopFast } from "../server/fence.js";
 import { type Instance, MANUAL_STOP_HINT, STOP_DEADLINE_MS } from "../server/instance.js";
 import { LogRotator } from "../server/log_files.js";
@@ -42,7 +41,6 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
   readonly closing = new AbortController();
   private primaryRestart = new AbortController();
   private afterShutdown: ((ended: AbortSignal) => Promise<void>) | null = null;
-  private hbaUpdate: Promise<void> = Promise.resolve();
   private readonly options: LocalPostgresOptions;
   readonly settings: SettingsMonitor;
   readonly hangs: HangDetector;
@@ -98,24 +96,10 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
     return instance;
   }
 
-  /**
-   * Settles once a reattached server admits this sidecar. Operations wait for it, so that they do not mistake this
-   * reload for their own.
-   */
-  get reattaching(): Promise<void> {
-    return this.hbaUpdate;
-  }
-
   /** Reattaches to a server that an earlier sidecar started, as decided by the core. */
   reattach({ instance, facts }: { instance: Instance; facts: { as: { kind: "primary" | "standby" } } }): void {
     this.promoted = facts.as.kind === "primary";
     this.watch(instance);
-    this.hbaUpdate = allowSidecarRole(instance).catch((error: unknown) =>
-      this.options.warn(
-        "could not update the hba file written by the previous sidecar; the sidecar's role may be unable to log in",
-        error,
-      ),
-    );
     void this.settings.check();
   }
 

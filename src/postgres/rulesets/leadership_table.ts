@@ -46,7 +46,7 @@ export const OUTAGE_RECORD = z.object({
   upper_bound: z.boolean(),
   suspended_ms: ms.optional(),
 });
-/** Shares the column with `EVIDENCE`, and either may be written first. Versions before 0.4.0 ignore the key. */
+/** Shares the column with `EVIDENCE`, and either may be written first. */
 const OUTAGES = z.object({ outages: z.array(OUTAGE_RECORD) });
 /** A term keeps this many outages without a leader change. */
 const OUTAGES_PER_TERM = 200;

@@ -3,9 +3,7 @@
  * followers can connect. Each change is verified by connecting as a client: design/sessions.md#client-access
  */
 
-import { readFile } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
-import { writeFileDurably } from "../../platform/durable_files.js";
 import { CodedError } from "../../platform/errors.js";
 import { type Deadline, deadlineAfter, pollUntil, pollValue } from "../../platform/polling.js";
 import type { OsUser } from "../../platform/process/os_user.js";
@@ -124,14 +122,6 @@ export function hbaContent(options: HbaOptions): string {
 /** Replaces pg_hba.conf atomically. PostgreSQL reads it at the next reload or start. */
 export async function writeHba(hbaFile: string, options: HbaOptions, user: OsUser): Promise<void> {
   await writeGeneratedFile(hbaFile, hbaContent(options), user);
-}
-
-/** Adds the sidecar's role to a file written by an older sidecar. Returns whether a reload is needed. */
-export async function addSidecarLines(hbaFile: string, user: OsUser): Promise<boolean> {
-  const content = await readFile(hbaFile, "utf8");
-  if (SIDECAR_LINES.every((line) => content.includes(line))) return false;
-  await writeFileDurably({ path: hbaFile, content: [...SIDECAR_LINES, content].join("\n"), user, sync: "none" });
-  return true;
 }
 
 export interface ClientAccessOptions {

@@ -1,4 +1,4 @@
-import { addSidecarLines, type ClientAccessOptions } from "./client_access.js";
+import type { ClientAccessOptions } from "./client_access.js";
 import type { Instance } from "./instance.js";
 import type { SafeStartOptions } from "./start_options.js";
 
@@ -15,11 +15,4 @@ export function clientAccessOptions(
     postmasterPid: running.pid,
     target: { host: running.socketDir, port: start.port },
   };
-}
-
-/** The server may still use an older sidecar's pg_hba.conf, which lists only the configured superuser. */
-export async function allowSidecarRole({ running, user, session }: Instance): Promise<void> {
-  // Those lines use `trust`, and no older sidecar can have started a server with a public socket.
-  if (running.publicSockets.dirs.length > 0) return;
-  if (await addSidecarLines(running.hbaFile, user)) await session.query("SELECT pg_reload_conf()");
 }

@@ -6,7 +6,6 @@ import { deadlineAfter, withTimeout } from "../../platform/polling.js";
 import type { OsUser } from "../../platform/process/os_user.js";
 import { isDying, isRunning, type ProcessId, signal } from "../../platform/process/proc_table.js";
 import { readControlData } from "../data_directory/control_data.js";
-import { readPostmasterPid } from "../data_directory/postmaster_pid.js";
 import {
   LocalConnector,
   LockedOut,
@@ -16,7 +15,7 @@ import {
 } from "../session/local_connector.js";
 import { oneRow } from "../session/runner.js";
 import type { Session } from "../session/session.js";
-import { checkSocketDir, holdSocket } from "../session/socket_dir.js";
+import { holdSocket } from "../session/socket_dir.js";
 import { DATABASE_LOCKS } from "../sql/databases.js";
 import { ACT_AS_BOOTSTRAP_SUPERUSER, IS_SUPERUSER } from "../sql/roles.js";
 import { fence, stopFast } from "./fence.js";
@@ -138,7 +137,8 @@ export class Instance extends EventEmitter<{ gone: [string]; reachable: [boolean
   /** Opens the sessions on a server started by a previous sidecar. On failure the server keeps running. */
   static async attach(options: InstanceOptions, process: ProcessId): Promise<Instance> {
     const { start } = options;
-    const socketDir = (await holdSocket(start)) ?? (await legacySocketDir(start));
+    const socketDir = await holdSocket(start);
+    if (socketDir === null) throw new Error(`the socket of PostgreSQL is missing from ${start.stateDir}`);
     const { publicSockets, hasIdentFile, commitGuard } = await readStartedWith(start.stateDir);
     const access = { socketDir, publicSockets, identFile: hasIdentFile ? await IdentFile.attach(start) : null };
     const running = { child: null, process, pid: process.pid, commitGuard, ...serverPaths(start.stateDir), ...access };
@@ -335,13 +335,6 @@ export class Instance extends EventEmitter<{ gone: [string]; reachable: [boolean
 /** A backend that notices the death of the postmaster reports the same SQLSTATE, but from another function. */
 export function isRequestedShutdown(cause: Error): boolean {
   return hasCode(cause, ADMIN_SHUTDOWN) && "routine" in cause && cause.routine === "ProcessInterrupts";
-}
-
-/** Older sidecars put the socket in the temporary directory if the state directory's path was too long. */
-async function legacySocketDir({ dataDir, stateDir, user }: SafeStartOptions): Promise<string> {
-  const path = (await readPostmasterPid(dataDir))?.socketDir ?? serverPaths(stateDir).socketDir;
-  await checkSocketDir(path, user);
-  return path;
 }
 
 type OpenedSessions = Record<Purpose, Session> & { readonly connector: LocalConnector };

@@ -21,7 +21,7 @@ interface PostmasterRecord {
   readonly boot_id: string;
   /** Digest of the configuration that only a restart can change. */
   readonly started_with: string;
-  /** Older sidecars record neither of these. */
+  /** A server that an early release started may still be running, and its record has neither of these. */
   readonly public_sockets?: PublicSockets;
   readonly has_ident_file?: boolean;
   /** The path of the commit guard, if the server was started with it. */
@@ -80,10 +80,7 @@ export async function findReattachablePostmaster(options: SafeStartOptions): Pro
     return "the server was not started by this node's sidecar";
   rememberPostmaster(options.dataDir, postmaster);
   const configured = { ...options, ...options.fromFile };
-  if (
-    record.started_with !== digest(configured, record.public_sockets) &&
-    record.started_with !== legacyDigest(configured)
-  )
+  if (record.started_with !== digest(configured, record.public_sockets))
     return "the configuration or the PostgreSQL version has changed since the server started";
   const file = await readPostmasterPid(options.dataDir);
   return file?.status === "ready" ? postmaster : "the server is not ready";
@@ -137,9 +134,6 @@ export async function bootId(): Promise<string> {
  * Includes the minor version, because an operator who restarts the sidecar after an update expects the new version to
  * run. Includes archiving, which only a restart can enable. Most parameters and `postgres.hba` are excluded: a reload
  * applies them, or `quorate status` shows a pending restart.
- *
- * A public socket changes the digest, so that an older sidecar restarts the server instead of reattaching: its
- * pg_hba.conf would trust every local user as a superuser.
  */
 function digest(
   { binaries, port, listenAddresses, hba, userSettings }: SafeStartOptions,
@@ -149,11 +143,6 @@ function digest(
   const archives = archiveCommandOf(userSettings);
   const common = { version: binaries.version, port, listenAddresses, hba: { superuser, replicationUser }, archives };
   return hash(dirs.length === 0 ? common : { ...common, publicSockets: dirs });
-}
-
-/** The digest of older sidecars. Without it, upgrading Quorate would restart PostgreSQL. */
-function legacyDigest({ binaries, port, listenAddresses, hba, userSettings }: SafeStartOptions): string {
-  return hash({ version: binaries.version, port, listenAddresses, hba, archives: archiveCommandOf(userSettings) });
 }
 
 function hash(value: object): string {

@@ -104,7 +104,7 @@ async function makeLink(address: string, dir: string, user: OsUser): Promise<voi
 /**
  * A running server never recreates its socket. The sidecar therefore connects through a second hard link, and restores
  * whichever of the two was removed.
- * @returns the directory to connect through, or null if both links are gone or an older sidecar used another location.
+ * @returns the directory to connect through, or null if both links are gone.
  */
 export async function holdSocket({ stateDir, user, port }: SocketOwner): Promise<string | null> {
   const state = resolve(stateDir);
@@ -135,16 +135,6 @@ export function socketDirsForClient(stateDir: string): readonly string[] {
     const path = shortPath(state, dir, bytesMax) ?? socketDirFor(state);
     return path.startsWith(PROC_SELF_FD) ? path.replace(PROC_SELF_FD, realpathSync(PROC_SELF_FD)) : path;
   });
-}
-
-/**
- * Checks a socket directory that an older sidecar created in the temporary directory. After a cleanup, another user
- * could have recreated it to impersonate the server.
- * @throws if the directory is not private to PostgreSQL's OS user.
- */
-export async function checkSocketDir(path: string, user: OsUser): Promise<void> {
-  const info = await lstat(path);
-  if (!info.isDirectory() || (info.mode & 0o077) !== 0 || info.uid !== user.uid) throw notPrivateError(path, user);
 }
 
 function notPrivateError(path: string, user: OsUser): Error {

@@ -14,7 +14,7 @@ export const EVIDENCE = z.object({
   pages: z.array(z.object({ file: z.string(), block: z.number() })),
   /** The inode of the last suspect data directory, which `quorate restore --undo` may bring back. */
   directory: z.string().nullable(),
-  /** Where the next sidecar continues a scan that has found nothing so far. 0.5.0 ignores it. */
+  /** Where the next sidecar continues a scan that has found nothing so far. */
   scanned: z.object({ directory: z.string(), file: z.string() }).optional(),
   /** The time of the last failure in pg_stat_database that has been handled. */
   failedAt: z.string().nullable(),

@@ -12,7 +12,7 @@ export interface StoredValidation {
   readonly refused: readonly Refused[];
   /** The parts of the last successful start, or null if there has been none. */
   readonly worked: readonly Part[] | null;
-  /** With these inputs the sidecar could not log in, which no test start would show. Older sidecars ignore this. */
+  /** With these inputs the sidecar could not log in, which no test start would show. */
   readonly lockedOut?: true | undefined;
 }
 

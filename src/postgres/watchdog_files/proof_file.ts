@@ -43,7 +43,7 @@ export class ProofFile {
     return new ProofFile(createMemoryFile(NAME, Buffer.alloc(FILE_BYTES, "\n"), user));
   }
 
-  /** Null if that watchdog has exited, or has no such file because it is older than 0.7.0. */
+  /** Null if that watchdog has exited, or has no such file. */
   static ofWatchdog({ pid }: ProcessId): ProofFile | null {
     const path = `/proc/${pid}/fd/${PROOF_FD}`;
     try {

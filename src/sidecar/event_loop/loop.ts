@@ -299,7 +299,7 @@ export class Loop {
       this.enqueueLocal({
         kind: "recruit_result",
         peer,
-        request: { term: election.term, attempt: election.attempt, seen: null },
+        request: { term: election.term, attempt: election.attempt, seen: null, acceptsUnreplayed: false },
         result: effect.result,
       });
     }

@@ -17,10 +17,9 @@ import type { Event, Stamp } from "../../core/messages/events.js";
 import type { Durable } from "../../core/state/durable.js";
 import type { State } from "../../core/state/state.js";
 import type { Output } from "../../core/step.js";
-import { swapRecordedNames } from "./recorded_names.js";
 
 /** Increment when the structure of the state or of an event changes. Replay requires the same format. */
-export const RECORD_FORMAT = 10;
+export const RECORD_FORMAT = 11;
 
 /** Observes every step of a loop. Its methods must not throw or block. */
 export interface Recorder {
@@ -74,24 +73,23 @@ const DIGEST_DIGITS = 12;
 export function repetitionKey(event: Event): string {
   const peer = "peer" in event ? `/${event.peer}` : "";
   const report = event.kind === "postgres" ? `/${event.report.kind}` : "";
-  return `${event.kind === "detach" ? "leave" : event.kind}${peer}${report}`;
+  return `${event.kind}${peer}${report}`;
 }
 
 /** Summarizes an effect as a readable label followed by a hash of the whole effect. */
-export function effectDigest(original: Effect): string {
-  const effect = swapRecordedNames(original) as Effect;
+export function effectDigest(effect: Effect): string {
   const digest = createHash("sha256").update(encodeBigintJson(effect)).digest("hex").slice(0, DIGEST_DIGITS);
   const label = effect.kind === "note" ? effect.mark : effect.kind === "postgres" ? effect.action.kind : "";
   return `${effect.kind}${label === "" ? "" : `:${label}`}#${digest}`;
 }
 
 export function encodeLine(line: RecordLine): string {
-  return `${encodeBigintJson(swapRecordedNames(line))}\n`;
+  return `${encodeBigintJson(line)}\n`;
 }
 
 /** @throws SyntaxError for text that `encodeLine` cannot have produced. */
 export function decodeLine(text: string): RecordLine {
-  const value = swapRecordedNames(decodeBigintJson(text));
+  const value = decodeBigintJson(text);
   if (typeof value !== "object" || value === null || !("line" in value) || !LINE_KINDS.includes(String(value.line)))
     throw new SyntaxError("invalid line in recording");
   return value as RecordLine;

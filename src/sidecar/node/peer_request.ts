@@ -4,7 +4,7 @@ import { lookUp } from "../../core/lookup.js";
 import { type JsonRpc, jsonCall, sendAdminRequest } from "../../grpc/admin_request_client.js";
 import type { NodeContext } from "./service.js";
 
-/** @throws Failure `no_response` or `old_sidecar`. */
+/** @throws Failure `no_response`. */
 export async function callPeer<Request, Response>(
   { core, config, certificates }: NodeContext,
   peer: { readonly id: string; readonly deadlineMs: number; readonly detectMs: number },
@@ -20,8 +20,5 @@ export async function callPeer<Request, Response>(
   const reply = await sendAdminRequest(target, jsonCall(rpc.method), JSON.stringify(request), signal);
   signal.throwIfAborted();
   if (reply.ok) return rpc.response.parse(JSON.parse(reply.result), { jitless: true });
-  if (reply.unimplemented !== true) throw new Failure("no_response", `request to ${id} failed: ${reply.reason}`);
-  throw new Failure("old_sidecar", `the sidecar of ${id} does not support ${rpc.command}`, {
-    hint: "upgrade Quorate",
-  });
+  throw new Failure("no_response", `request to ${id} failed: ${reply.reason}`);
 }

@@ -13,6 +13,7 @@ import { realDataDir } from "../../postgres/data_directory/data_dir.js";
 import { pidFilePath } from "../../postgres/watchdog_files/pid_file.js";
 import { directoryIdentity } from "../state_files/directory_identity.js";
 import { durableCodec } from "../state_files/durable_codec.js";
+import { dropImpossiblePromise } from "../state_files/migrate.js";
 import type { Reserve } from "../state_files/reserve.js";
 import { RENAMED_MARKER, StateFile } from "../state_files/state_file.js";
 import { setCorruptStateAside } from "./damaged_witness.js";
@@ -45,7 +46,8 @@ export async function openState(config: ClusterConfig, node: NodeConfig, directo
   const read = await file.read();
   if (read.kind === "refused") throw new Failure(read.refusal.code, read.refusal.message);
   const location = await directoryIdentity(directory);
-  const stored = read.kind === "ok" ? read.value : initialDurable(cluster, node.id, newIdentity());
+  const stored =
+    read.kind === "ok" ? dropImpossiblePromise(read.value) : initialDurable(cluster, node.id, newIdentity());
   // On the same host, the copied file would make this sidecar end the watchdog of the original's server.
   if (isNewCopy(stored, location)) await rm(pidFilePath(directory), { force: true });
   const acceptsLocation = existsSync(onlyCopyMarker) || stored.location === undefined || !stored.hadData;

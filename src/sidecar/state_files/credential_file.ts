@@ -17,7 +17,7 @@ const HASH_BYTES = 32;
 const SCRYPT = { N: 4096 };
 const ROLES = ["superuserPassword", "replicationPassword"] as const;
 
-/** The content of the file. An older sidecar reads the passwords and drops `seen` on its next write. */
+/** The content of the file. */
 interface StoredCredentials {
   readonly known: Partial<Credentials>;
   /** Fingerprints of the configured passwords that this node has applied, or has found to be in effect or outdated. */

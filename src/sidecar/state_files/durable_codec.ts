@@ -1,10 +1,11 @@
 import * as z from "zod";
 import { decodeBigintJson, encodeBigintJson } from "../../core/bigint_json.js";
 import { DIVERGENCE_KINDS } from "../../core/messages/forks.js";
-import { NEVER_PAUSED, type Relocation } from "../../core/messages/nodes.js";
+import type { Relocation } from "../../core/messages/nodes.js";
 import { type Renamed, renameKeys } from "../../core/rename_keys.js";
 import type { Durable, PeerRelocation } from "../../core/state/durable.js";
 import type { Position, Term } from "../../core/wal/position.js";
+import { upgradeFormat } from "./migrate.js";
 import type { StateCodec } from "./state_format.js";
 
 /** Serializes a node's durable state. `decode` rejects anything that `encode` cannot have produced. */
@@ -78,18 +79,6 @@ function fromFile({ held, promises, ...rest }: FileState): Durable {
   };
 }
 
-function upgradeFormat(value: unknown, format: number): unknown {
-  if (!isRecord(value)) return value;
-  const since2 = format < 2 ? { ...value, ...DEFAULTS_FOR_FORMAT_2 } : value;
-  return format < 3 ? { ...since2, ...DEFAULTS_FOR_FORMAT_3 } : since2;
-}
-
-/** Format 1 did not store earlier promises. */
-const DEFAULTS_FOR_FORMAT_2 = Object.freeze({ promises: [], nonVoter: false });
-
-/** Formats 1 and 2 did not store whether elections are paused. */
-const DEFAULTS_FOR_FORMAT_3 = Object.freeze({ pause: NEVER_PAUSED });
-
 const term = z.bigint();
 const names = z.array(z.string());
 const position = z.object({ timeline: z.bigint(), lsn: z.bigint() });
@@ -139,8 +128,4 @@ const FILE_STATE = z.object({
 /** The caller uses `value` and not zod's copy, which would lack the keys that a newer version has stored. */
 function isFileState(value: unknown): value is FileState {
   return FILE_STATE.safeParse(value, { jitless: true }).success;
-}
-
-function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null;
 }

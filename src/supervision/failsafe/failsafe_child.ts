@@ -9,7 +9,7 @@ import { lockProgramCode } from "../../platform/scheduling/memory_lock.js";
 import { PROOF_FD, ProofFile } from "../../postgres/watchdog_files/proof_file.js";
 import { SystemClock } from "../../sidecar/event_loop/clock.js";
 import type { Instructions, Report } from "./instructions.js";
-import { announceReady, STARTING_NAME } from "./names.js";
+import { READY_NAME, STARTING_NAME } from "./names.js";
 import { ServerConnection } from "./process/connection.js";
 import { ExitWatch } from "./process/exit_watch.js";
 import { Failsafe } from "./process/failsafe.js";
@@ -18,7 +18,6 @@ import type { SocketHandle } from "./process/responder.js";
 
 logSignalAsJson();
 setProcessName(STARTING_NAME);
-const DATA_DIR = process.argv.at(-1) ?? "";
 
 /** Sending fails only once the sidecar has exited, which `disconnect` reports. */
 function report(message: Report): void {
@@ -40,7 +39,7 @@ process.once("message", (first: Instructions) => {
     writeProof: (proof) => proofs.write(proof, self),
     watchAfterExit: (options) => new ExitWatch({ ...options, nowMs, log }),
     announceReady: () => {
-      if (!isReady) void announceReady(DATA_DIR);
+      if (!isReady) setProcessName(READY_NAME);
       isReady = true;
     },
     exit: () => process.exit(0),

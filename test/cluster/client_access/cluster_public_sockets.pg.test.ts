@@ -140,7 +140,7 @@ test(
     ]);
     await run("pause");
     await cluster.stopSidecar(leader, "SIGTERM");
-    await run("leave", leader, "--yes");
+    await run("uninstall", leader, "--yes");
     const dataDir = unmanagedDataDir(cluster, leader);
     const args = ["start", "-D", dataDir, "-l", `${dataDir}.log`];
     await promisify(execFile)(join(binaries.binDir, "pg_ctl"), args, { ...spawnIdentity(testUser), cwd: "/" });

@@ -43,7 +43,7 @@ test("a force-removed node keeps the lost commits, whether or not it was notifie
   await cluster.killNodes([removed, other]);
   cluster.start(survivor);
   await cluster.untilStatus("the missing quorum", ({ blocked }) => blocked?.code === "not_enough");
-  await succeed(cluster, "give-up", removed, other, "--yes");
+  await succeed(cluster, "force-remove", removed, other, "--yes");
 
   expect(await reinitRefusal(cluster, removed)).toBe("force_removed");
   expect(await reinitRefusal(cluster, removed, "--discard-old-data")).toBe("force_removed");
@@ -55,7 +55,7 @@ test("a force-removed node keeps the lost commits, whether or not it was notifie
   for (const id of [removed, other]) cluster.start(id);
   await waitFor(`${other} to be notified`, HEAL_MS, () => cluster.logEvents(other, "given_up").length > 0);
   await cluster.untilStatus("all sidecars to run", ({ nodes }) => nodes.every(({ reachable }) => reachable));
-  const { rows } = lostShape.parse(await succeed(cluster, "lost", "--rows"));
+  const { rows } = lostShape.parse(await succeed(cluster, "lost-commits", "--rows"));
   expect(rows?.map(({ values }) => values)).toContainEqual({ name: "acknowledged" });
 
   // The new incarnation can be reinitialized, which leaves the old data alone.

@@ -14,20 +14,3 @@ test("every command has a group, and the first steps come first", async () => {
   expect(stdout).not.toMatch(/^Commands:/m);
   expect(stdout.match(/(?<=^ {2})\w+/gm)?.slice(0, 3)).toEqual(["demo", "init", "setup"]);
 });
-
-test.each([
-  ["give-up", "force-remove", ["n1"]],
-  ["move", "migrate", ["status"]],
-  ["rejoin", "readmit", []],
-  ["leave", "uninstall", ["--dry-run"]],
-  ["lost", "lost-commits", []],
-  ["report", "support-bundle", ["--log"]],
-])("%s is the same command as %s", async (former, name, args) => {
-  const run = async (command: string) => {
-    const { code, stderr } = await quorate(["-c", "/nowhere.yaml", command, ...args]);
-    return { code, stderr, help: (await quorate([command, "--help"])).stdout };
-  };
-  const expected = await run(name);
-  expect(expected.help).toContain(`quorate ${name}|${former}`);
-  expect(await run(former)).toEqual(expected);
-});

@@ -45,7 +45,9 @@ async function leave({ cluster, leader }: OperationContext): Promise<void> {
   await cluster.mustRun("pause");
   const exitStatus = await tested.stopSidecar(leader, "SIGTERM");
   if (!/\b0$/.test(exitStatus)) throw new Error(`the sidecar of ${leader} exited with ${exitStatus}`);
-  const { next_steps } = leaveShape.parse(JSON.parse(await cluster.mustRun("leave", leader, "--yes", "-o", "json")));
+  const { next_steps } = leaveShape.parse(
+    JSON.parse(await cluster.mustRun("uninstall", leader, "--yes", "-o", "json")),
+  );
   const [, command] = /sudo -u \S+ (.+ start)$/m.exec(next_steps.join("\n")) ?? [];
   if (command === undefined) throw new Error(`quorate uninstall printed no start command: ${next_steps.join("; ")}`);
   await promisify(exec)(command, { ...spawnIdentity(testUser), cwd: "/" });

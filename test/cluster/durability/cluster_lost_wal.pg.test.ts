@@ -179,7 +179,7 @@ test("a witness with damaged WAL abstains, and only give-up continues without th
   await writeFile(pathOf(cluster, victim, "state", ACCEPT_LOST_WAL), "");
   cluster.start(victim);
   await untilBlocked(cluster, "commits_missing");
-  const { stdout } = await quorate(["give-up", leader, "--yes", "-o", "json", "-c", cluster.home.config]);
+  const { stdout } = await quorate(["force-remove", leader, "--yes", "-o", "json", "-c", cluster.home.config]);
   expect(JSON.parse(stdout)).toMatchObject({ ok: true, plan: { commits_missing: true } });
   await cluster.queryValue(lagging, "insert into orders values (1)");
   await expectRows(cluster, [lagging], 2);

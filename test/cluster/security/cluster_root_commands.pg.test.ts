@@ -129,7 +129,7 @@ test("commands run as root do not read, modify or chown files that the PostgreSQ
   const conf = join(cluster.node(other).dataDir, "pgdata", "postgresql.conf");
   const before = await readFile(conf, "utf8");
   await appendFile(conf, `hba_file = '${hba}'\n`);
-  const leave = () => run("leave", other, "--standby", "host=127.0.0.1", "--yes");
+  const leave = () => run("uninstall", other, "--standby", "host=127.0.0.1", "--yes");
   expect(await leave()).toMatchObject({ code: 1, output: expect.stringContaining("EACCES") });
   expect(await files.touched()).toEqual([]);
   await writeFile(conf, before);

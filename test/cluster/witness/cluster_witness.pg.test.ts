@@ -26,7 +26,7 @@ describe("two data nodes and a witness", () => {
     const { home, ids } = shared();
     const logs = ids.flatMap((id) => ["--log", join(home.logs, `${id}.log`)]);
     const archive = ["-o", join(home.dir, "report.tar.gz"), "--json"];
-    const { stdout, stderr } = await quorate(["report", "-c", home.config, ...archive, ...logs]);
+    const { stdout, stderr } = await quorate(["support-bundle", "-c", home.config, ...archive, ...logs]);
     expect(reportShape.parse(JSON.parse(stdout)).missing, stderr).toEqual([]);
   });
 
@@ -108,7 +108,7 @@ test("control: if the witness is lost too, acknowledged rows are lost and the lo
     "the follower to report the missing quorum",
     ({ blocked }) => blocked?.code === "not_enough",
   );
-  const { code, stderr } = await quorate(["give-up", ...lostNodes, "--yes", "-c", cluster.home.config]);
+  const { code, stderr } = await quorate(["force-remove", ...lostNodes, "--yes", "-c", cluster.home.config]);
   expect(code, stderr).toBe(0);
   await load.expectProgress();
   await expect(load.stopAndVerifyOn([follower], follower)).rejects.toThrow(`acknowledged rows missing on ${follower}`);

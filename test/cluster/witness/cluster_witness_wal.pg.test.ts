@@ -81,7 +81,7 @@ test("a witness and a diverged node report the block, and give-up states the los
       nodes.some(({ id, postgres }) => id === diverged && postgres === "running"),
   );
 
-  const { stdout } = await quorate(["give-up", lost, "--yes", "-o", "json", "-c", cluster.home.config]);
+  const { stdout } = await quorate(["force-remove", lost, "--yes", "-o", "json", "-c", cluster.home.config]);
   expect(forceRemovalShape.parse(JSON.parse(stdout))).toMatchObject({
     ok: true,
     leader: diverged,

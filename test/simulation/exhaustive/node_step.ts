@@ -129,7 +129,7 @@ export class NodeStep {
     };
     switch (effect.kind) {
       case "send_recruit":
-        return this.recruit(effect.to, from, { ...effect.request, seen: null });
+        return this.recruit(effect.to, from, { ...effect.request, seen: null, acceptsUnreplayed: false });
       case "send_promote": {
         const request = { ...effect.request, cause: "" };
         if (effect.to === self) this.selfMessages.push({ kind: "promote", call: "promote", from, request });
@@ -156,7 +156,7 @@ export class NodeStep {
 
   private answer(call: string, result: Extract<Effect, { kind: "answer_recruit" }>["result"] & { ok: true }): void {
     const [to = "", term = "", node = "", nonce = ""] = call.split("/");
-    const request = { term: BigInt(term), attempt: { node, nonce }, seen: null };
+    const request = { term: BigInt(term), attempt: { node, nonce }, seen: null, acceptsUnreplayed: false };
     // Peer information is discarded (canonical.ts).
     const answer = { ...result.answer, promises: [], seen: [] };
     if (to === this.self)

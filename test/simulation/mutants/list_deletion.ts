@@ -35,14 +35,6 @@ export const DELETION_MUTANTS: readonly Mutant[] = [
     script: "delete_after_forced_removal.txt",
   },
   {
-    name: "deletion-older-leader",
-    file: "src/core/retention/rule.ts",
-    find: "cluster.restoreTerm === null || cluster.removedNodes === null",
-    replace: "Boolean(0)",
-    why: "A leader that reports no history permits no deletion on a non-member (design/bootstrap.md#deleting-data)",
-    script: "delete_after_forced_removal.txt",
-  },
-  {
     name: "deletion-other-system",
     file: "src/core/retention/rule.ts",
     find: "stored.systemIdentifier !== cluster.systemIdentifier",
@@ -69,7 +61,7 @@ export const DELETION_MUTANTS: readonly Mutant[] = [
   {
     name: "deletion-missed-restore",
     file: "src/core/retention/rule.ts",
-    find: ", cluster.restoreTerm ?? TERM_NONE]",
+    find: ", cluster.restoreTerm]",
     replace: "]",
     why: "An observer keeps the data from before a restore that it missed (design/bootstrap.md#deleting-data)",
     script: "delete_after_restore.txt",

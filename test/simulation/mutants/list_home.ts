@@ -106,12 +106,4 @@ export const HOME_MUTANTS: readonly Mutant[] = [
     why: "The survivors of a forced removal must be able to lead",
     script: "home_force_removed.txt",
   },
-  {
-    name: "home-with-older-version",
-    file: "src/core/leader/change/versions.ts",
-    find: "statusOf(id)?.knowsRegions !== true",
-    replace: "statusOf(id) === null",
-    why: "An older version cannot read a ruleset with a home region",
-    script: "home_with_earlier_versions.txt",
-  },
 ];

@@ -139,14 +139,6 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
     script: "restore_refused.txt",
   },
   {
-    name: "restore-with-older-observer",
-    file: "src/core/operations/restore.ts",
-    find: "older.length === 0",
-    replace: "Boolean(1)",
-    why: "No reachable node runs a version that would discard its data (design/bootstrap.md#restores)",
-    script: "restore_refused.txt",
-  },
-  {
     name: "restore-from-witness-position",
     file: "src/core/proposal/restore.ts",
     find: "holders.length === 0",

@@ -26,8 +26,8 @@ export const STANDBY_MUTANTS: readonly Mutant[] = [
     file: STANDBY_MANAGER,
     find: "  if (restartReason !== null) return restartFromLastRecord(ctx, restartReason);\n",
     replace: "",
-    why: "A partial record that fills its segment is removed before a node responds to a coordinator of an older version (design/elections.md#partial-wal-records)",
-    script: "partial_record_of_an_earlier_coordinator.txt",
+    why: "A node discards a partial record or an empty timeline before it catches up (design/elections.md#partial-wal-records)",
+    script: "empty_timeline_abandoned.txt",
   },
   {
     name: "follows-with-empty-timeline",

@@ -107,7 +107,7 @@ export const TRUNCATION_MUTANTS: readonly Mutant[] = [
   {
     name: "defers-despite-forced-removal",
     file: "src/core/proposal/recovery_need.ts",
-    find: "pending.acceptsUnreplayed !== true;",
+    find: "!pending.acceptsUnreplayed;",
     replace: "Boolean(0);",
     why: `An election that needs the replay ends the deferral ${DEFERRAL_CITATION}`,
     script: "truncation_sole_survivor.txt",

@@ -105,19 +105,16 @@ function mayReinit(machine: Machine): boolean {
   const stored = machine.stateTorn ? null : storedFactsOf(disk, NO_KNOWN_POSITIONS);
   const own = { kind: "node_data", node: id, isWitness: machine.witness, hasData: postgres.hasData, stored } as const;
   const current = clusterFactsOf(leader);
-  const older = { ...current, restoreTerm: null, removedNodes: null };
   const permits = (cluster: ClusterFacts, acceptsLoss: boolean) => whyKeep({ ...own, cluster, acceptsLoss }) === null;
   const refusal = whyKeep({ ...own, cluster: current, acceptsLoss: false });
   if (refusal !== null) world.markOnce(`reinit_refused ${refusal.code}`);
   else requireNoAbandonedCommits(machine, "reinit");
-  if (permits(older, false)) requireNoAbandonedCommits(machine, "reinit with an older leader");
   if (whyKeep({ ...own, stored: null, cluster: current, acceptsLoss: true }) === null)
     requireNoAbandonedCommits(machine, "reinit with an unreadable state file");
   const isListed = rulesetsOf(world.checker.decided).some(({ forceRemoved }) =>
     forceRemoved?.some((node) => node.id === id && node.incarnation === disk.incarnation),
   );
-  if ((isListed && permits(current, true)) || (disk.forceRemoved === true && permits(older, true)))
-    requireNoAbandonedCommits(machine, "reinit --discard-old-data");
+  if (isListed && permits(current, true)) requireNoAbandonedCommits(machine, "reinit --discard-old-data");
   if (refusal === null) requireOtherCopy(machine);
   // The same nodes may also have bootstrapped a second cluster.
   if (permits({ ...current, systemIdentifier: "another" }, false) && partOf(postgres.flushed, world.checker.decided))

@@ -28,7 +28,7 @@ export function sendFromUnknownNode(machine: Machine, draw: number): void {
   const leader = { term, attempt, leader: unknownNode.node, leaderIncarnation: unknownNode.incarnation };
   const { position } = status;
   const events: readonly Event[] = [
-    { ...base, kind: "recruit", request: { term, attempt, seen } },
+    { ...base, kind: "recruit", request: { term, attempt, seen, acceptsUnreplayed: false } },
     {
       ...base,
       kind: "follow",

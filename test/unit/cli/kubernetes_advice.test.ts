@@ -39,7 +39,7 @@ test.each([
   [["reinit", "--yes"], "kubectl exec pg-1 -- quorate reinit pg-1 --dry-run"],
   [["reinit", "pg-2", "--yes"], "kubectl exec pg-2 -- quorate reinit pg-2 --dry-run"],
   [["uninstall"], "helm upgrade"],
-  [["leave"], "helm upgrade"],
+  [["uninstall"], "helm upgrade"],
   [["setup", "bundle"], "helm install"],
   [["tls", "init"], "Secrets"],
 ])("%j refuses in a pod, and names the procedure for Kubernetes", async (argv, procedure) => {

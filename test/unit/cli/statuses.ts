@@ -14,6 +14,7 @@ function nodeOf(id: string, leader: string | null, change: Partial<NodeJson>): N
     reachable: true,
     postgres: "running",
     version: "15.18",
+    quorate_version: "0.9.0",
     host: "10.0.0.1",
     port: 5432,
     labels: {},
@@ -32,6 +33,7 @@ function nodeOf(id: string, leader: string | null, change: Partial<NodeJson>): N
     postmaster_pid: 2,
     data_dir: "/d",
     streaming: id !== leader,
+    data_suspect: false,
     ...change,
   };
 }
@@ -49,6 +51,7 @@ export function statusOf(
     leader,
     established: true,
     paused: false,
+    restore_term: 0,
     quorum_lsn: "0/3000060",
     enforced_by: "native",
     blocked: null,

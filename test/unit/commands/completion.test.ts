@@ -24,8 +24,8 @@ test.each([
   [["sta"], ["status"]],
   [["sup"], ["support-bundle"]],
   [["re"], ["remove"]],
-  [["rep"], ["report"]],
-  [["report", "--o"], ["--output"]],
+  [["sup"], ["support-bundle"]],
+  [["support-bundle", "--o"], ["--output"]],
   [
     ["config", ""],
     [

@@ -85,7 +85,7 @@ test("report works without a certificate, and includes node data with an admin c
   const { file, install } = await overTls(true);
   const writeReport = async (name: string) => {
     const output = join(dirname(file), name);
-    const { code, stdout } = await cli(["report", "-c", file, "--json", "--output", output], [registerReport]);
+    const { code, stdout } = await cli(["support-bundle", "-c", file, "--json", "--output", output], [registerReport]);
     expect(code).toBe(0);
     return reportShape.parse(JSON.parse(stdout));
   };

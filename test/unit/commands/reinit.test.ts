@@ -26,16 +26,11 @@ function refusalOf(status: StatusJson, node = "n2", ids?: readonly string[]) {
   return whyKeep({ kind: "node_data", ...own, cluster, acceptsLoss: false })?.code ?? null;
 }
 const withProblem = (code: string) => ({ troubles: [{ code, text: "it is so", next: "fix it" }] });
-const CORRUPT = withProblem("corrupt_pages");
+const CORRUPT = { ...withProblem("corrupt_pages"), data_suspect: true };
 
 test.each<[string, string | null, Partial<StatusJson>, Readonly<Record<string, Partial<NodeJson>>>]>([
   ["the other members are healthy", null, {}, {}],
-  [
-    "the node itself is broken",
-    null,
-    {},
-    { n2: { streaming: false, postgres: "failed", ...withProblem("corrupt_pages") } },
-  ],
+  ["the node itself is broken", null, {}, { n2: { streaming: false, postgres: "failed", ...CORRUPT } }],
   ["there is no leader", "no_leader", { leader: null, established: false }, {}],
   ["the leader is not established", "no_leader", { established: false }, {}],
   ["the node is the leader", "leads", { leader: "n2" }, {}],
@@ -49,7 +44,7 @@ test.each<[string, string | null, Partial<StatusJson>, Readonly<Record<string, P
   ["another member is unreachable", "others_amiss", {}, { n3: { reachable: false } }],
   ["another member is not streaming", "others_amiss", {}, { n3: { streaming: false } }],
   ["another member is a non-voter", "others_amiss", {}, { n3: { voter: false } }],
-  ["the leader has corrupt pages", "others_amiss", {}, { n1: withProblem("corrupt_pages") }],
+  ["the leader has corrupt pages", "others_amiss", {}, { n1: CORRUPT }],
   ["the node is intact, and the other standby is corrupt", "others_amiss", {}, { n3: CORRUPT }],
   ["both standbys are corrupt", null, {}, { n2: CORRUPT, n3: CORRUPT }],
   ["the node is down, and the other standby is corrupt", null, {}, { n2: { reachable: false }, n3: CORRUPT }],
@@ -58,16 +53,16 @@ test.each<[string, string | null, Partial<StatusJson>, Readonly<Record<string, P
     "the other corrupt standby also lacks a disk",
     "others_amiss",
     {},
-    { n2: CORRUPT, n3: { troubles: [...CORRUPT.troubles, ...withProblem("disk_missing").troubles] } },
+    { n2: CORRUPT, n3: { ...CORRUPT, troubles: [...CORRUPT.troubles, ...withProblem("disk_missing").troubles] } },
   ],
   ["a member reports suspect data", "others_amiss", {}, { n3: { data_suspect: true } }],
   ["a member has not checked its disks", "not_checked", {}, { n3: { data_suspect: null } }],
   ["a witness checks no disks", null, {}, { n3: { data_suspect: null, wal_from: "0/0" } }],
   [
-    "an older member's problems are truncated",
-    "not_checked",
+    "the problems of the other corrupt standby may be truncated",
+    "others_amiss",
     {},
-    { n3: { troubles: Array(32).fill(withProblem("any").troubles[0]) } },
+    { n2: CORRUPT, n3: { ...CORRUPT, troubles: Array(32).fill(CORRUPT.troubles[0]) } },
   ],
   ["WAL archiving is behind", null, {}, { n1: withProblem("archive_behind") }],
   [
@@ -216,11 +211,10 @@ test.each<[string, string | null, "always" | "by default", Partial<Durable>, Par
   ["its next incarnation", null, "always", { removedNodes: ["n2"] }, { ...WITHOUT_N2, ...removalOf("n2") }],
   ["a node that missed another's removal", "predates_removal", "by default", {}, removalOf("n4")],
   ["a node that has removed the leader", "predates_removal", "by default", { removedNodes: ["n1"] }, {}],
-  ["a node that promised a restore", "previous_data_needed", "by default", { restoreTerm: 2n }, { restore_term: null }],
+  ["a node that promised a restore", "previous_data_needed", "by default", { restoreTerm: 2n }, {}],
   ["a node that missed a restore", "previous_data_needed", "by default", { settledRestore: 1n }, { restore_term: 2 }],
   ["a node that has rejoined", null, "always", { restoreTerm: 2n, settledRestore: 2n }, { restore_term: 2 }],
   ["an observer", null, "always", {}, WITHOUT_N2],
-  ["an observer of an older leader", "earlier_version", "by default", {}, { ...WITHOUT_N2, restore_term: undefined }],
   ["a node of another system", "other_system", "by default", { systemIdentifier: "74" }, {}],
   [
     "a node with discarded commits",
@@ -250,7 +244,9 @@ test.each<[string, string | null, "always" | "by default", Partial<Durable>, Par
 });
 
 test("the leader's history must contain the node's last committed position, which must be readable", async () => {
-  const { reinit } = await withStoppedNode(statusOf({ timeline: { id: 3, parent: 2, switch_lsn: "0/50" } }));
+  const { reinit } = await withStoppedNode(
+    statusOf({ timeline: { id: 3, parent: 2, switch_lsn: "0/50", ancestors: [{ id: 2, end_lsn: "0/50" }] } }),
+  );
   const codes = [];
   for (const lsn of [0x50n, 0x51n, null]) {
     const known = lsn === null ? null : { flushed: null, committed: { timeline: 2n, lsn } };

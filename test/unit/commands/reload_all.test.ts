@@ -1,12 +1,9 @@
 import { appendFile, copyFile, readFile, writeFile } from "node:fs/promises";
-import { Server, ServerCredentials, type sendUnaryData } from "@grpc/grpc-js";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { registerReload } from "../../../src/commands/reload.js";
 import { loadConfig } from "../../../src/config/load.js";
 import type { ReloadResult } from "../../../src/core/messages/admin_requests.js";
 import { configurationText } from "../../../src/features/reload/reloadable.js";
-import { ADMIN_QUERIES } from "../../../src/grpc/calls.js";
-import { PROTOCOL } from "../../../src/grpc/envelope.js";
 import { reloadAllShape } from "../../../src/json_output/operation_schemas.js";
 import { cli, errorCode } from "../cli/cli_run.js";
 import { servedCluster } from "../cli/served_cluster.js";
@@ -19,34 +16,14 @@ const REFUSED: ReloadResult = {
   refusal: { code: "configuration_refused", reason: CONFIG_ERROR, missing: [], nextStep: "fix it on 10.0.0.1" },
 };
 
-/** Starts a sidecar of an older version, which implements only the status RPC. */
-async function serveOlder(port: number, node: string): Promise<void> {
-  const server = new Server();
-  onTestFinished(() => server.forceShutdown());
-  const sender = { node, incarnation: "i", systemIdentifier: null };
-  const answer = (_: unknown, reply: sendUnaryData<Buffer>) =>
-    reply(
-      null,
-      ADMIN_QUERIES.status.response.encode({ cluster: "shop", protocol: PROTOCOL, sender, to: null }, STATUS),
-    );
-  server.addService({ call: ADMIN_QUERIES.status.method }, { call: answer });
-  await new Promise<void>((resolve, reject) =>
-    server.bindAsync(`127.0.0.1:${port}`, ServerCredentials.createInsecure(), (error) =>
-      error === null ? resolve() : reject(error),
-    ),
-  );
-}
-
-test("reports a node's refusal, the manual command for an older sidecar, and an unreachable node", async () => {
-  const { file, serve, portOf } = await servedCluster();
+test("reports a node's refusal and an unreachable node", async () => {
+  const { file, serve } = await servedCluster();
   await serve("n1", { snapshot: () => STATUS, reload: async () => REFUSED });
-  await serveOlder(portOf("n2"), "n2");
   const run = (...more: string[]) => cli(["reload", "--all", "-c", file, ...more], [registerReload(async () => null)]);
   const { code, stdout } = await run("--json");
   const { ok, nodes } = reloadAllShape.parse(JSON.parse(stdout));
   expect([code, ok, nodes.map(({ node }) => node)]).toEqual([4, false, ["n2", "n3", "n1"]]);
-  const [older, unreachable, leader] = nodes;
-  expect(older?.reason).toContain("sudo quorate reload --node n2");
+  const [, unreachable, leader] = nodes;
   expect([unreachable?.refusal, unreachable?.reason === null]).toEqual([null, false]);
   expect(leader?.refusal).toMatchObject({ code: "configuration_refused", reason: CONFIG_ERROR });
   const text = await run();

@@ -94,7 +94,7 @@ async function serveN1(file: string, port: number): Promise<void> {
 const NO_DETAILS = { ended_at: null, lsn: null, coordinator: null, recruited: null };
 
 const report = (file: string, ...args: string[]) =>
-  cli(["report", "-c", file, ...args], [registerReport], { SOME_TOKEN: "geheim-of-the-environment" });
+  cli(["support-bundle", "-c", file, ...args], [registerReport], { SOME_TOKEN: "geheim-of-the-environment" });
 
 /** Extracts the archive with the system's `tar`, and returns the contents by path. */
 async function extract(archive: string): Promise<ReadonlyMap<string, string>> {

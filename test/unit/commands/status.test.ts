@@ -189,14 +189,14 @@ describe("quorate status", () => {
     expect(warningsFor(null)).toEqual([]);
   });
 
-  test("shows the version of each node, also if the leader reports no versions", () => {
+  test("shows the version of each node, and warns of one that is too old", () => {
     const config = { nodes: ["n1", "n2", "n3"].map((id) => ({ id })), policy: "majority" } as unknown as ClusterConfig;
-    const upgraded = statusOf({}, { n2: { quorate_version: "0.2.0" }, n3: { quorate_version: "0.3.0" } });
-    const answers = answersOf(statusOf(), ["n1", "n2"]).map((a) => (a.id === "n2" ? { ...a, status: upgraded } : a));
+    const old = { quorate_version: "0.7.0", reachable: false };
+    const status = statusOf({}, { n1: { quorate_version: "0.9.0" }, n2: { quorate_version: "0.8.0" }, n3: old });
+    const answers = answersOf(status, ["n1", "n2"]);
     const displayed = statusWithWarnings(config, answers, null);
-    expect(displayed.nodes.map((n) => n.quorate_version)).toEqual(["0.1.0", "0.2.0", null]);
-    expect(renderStatus(displayed, answers, paintFor({}, false))).toMatch(/^n1 .* 0\.1\.0\s+^n2 .* 0\.2\.0\s/m);
-    expect(statusWithWarnings(config, answersOf(upgraded, ["n2"]), null).nodes[2]?.quorate_version).toBe("0.3.0");
+    expect(renderStatus(displayed, answers, paintFor({}, false))).toMatch(/^n1 .* 0\.9\.0\s+^n2 .* 0\.8\.0\s/m);
+    expect(displayed.warnings).toEqual([expect.stringMatching(/^n3 .*0\.7\.0.*minor-upgrades\.md/)]);
   });
 
   test("warns if the policy or nodes in the local file are not in effect, with a hint", () => {

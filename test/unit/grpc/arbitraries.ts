@@ -42,7 +42,7 @@ import type { WatchingNode } from "../../../src/grpc/wire/nodes.js";
 
 export const text = (maxLength: number) => fc.string({ unit: "grapheme", maxLength });
 export const id = fc.stringMatching(/^[a-z][a-z0-9-]{0,39}$/);
-/** A node name that older versions reject. */
+/** A node name that is not portable. */
 const newerId = fc.stringMatching(/^[A-Z][A-Za-z0-9_.-]{0,39}$/);
 const token = fc.stringMatching(/^[\x21-\x7e]{1,64}$/);
 const lsn = fc.bigInt({ min: 0n, max: (1n << 64n) - 1n });
@@ -170,7 +170,7 @@ export const recruit: fc.Arbitrary<RecruitRequest> = fc.record(
     restores: fc.constant(true),
     removes: fc.constant(["n1", "n2"]),
   },
-  { requiredKeys: ["term", "attempt", "seen"] },
+  { requiredKeys: ["term", "attempt", "seen", "acceptsUnreplayed"] },
 );
 
 const leases = fc.array(fc.record({ leader: orNull(id), term: anyTerm, ms }), { maxLength: 4 });
@@ -182,6 +182,7 @@ const answer: fc.Arbitrary<RecruitReply> = fc.record({
   systemIdentifier: orNull(system),
   initial: text(200),
   leases,
+  fencedUntil: anyTerm,
   promises,
   seen: listWith(observationOf),
 });
@@ -196,7 +197,6 @@ export const recruited: fc.Arbitrary<RecruitResult> = fc.oneof(
       committed: rewindsFrom,
       conditionalVote: true,
       discardedTerm: 3n,
-      fencedUntil: 2n,
     },
   })),
   fc.tuple(answer, lsn).map(([given, walFrom]) => ({ ok: true as const, answer: { ...given, walFrom } })),
@@ -482,13 +482,12 @@ const findings = Object.fromEntries(Object.keys(NO_FINDINGS).map((key) => [key, 
 };
 
 const withoutSettings: fc.Arbitrary<NodeStatus> = fc.record({
-  interlocks: fc.option(
-    fc.record(
-      { keepsPreviousData: fc.boolean(), isDataSuspect: fc.boolean(), isMigrating: fc.boolean() },
-      { requiredKeys: [] },
-    ),
-    { nil: undefined },
+  interlocks: fc.record(
+    { keepsPreviousData: fc.boolean(), isDataSuspect: fc.boolean(), isMigrating: fc.boolean() },
+    { requiredKeys: [] },
   ),
+  awaitsCheckpoint: fc.boolean(),
+  restoreTerm: anyTerm,
   ...findings,
   node: id,
   incarnation: token,
@@ -609,14 +608,11 @@ export const nodeStatus: fc.Arbitrary<NodeStatus> = fc.oneof(
     },
   })),
   withoutSettings.map((status) => ({ ...status, unreached: ["n2", "constructor"] })),
-  withoutSettings.map((status) => ({ ...status, takesAnyName: true, takesAnyRules: true, knowsGivenUp: true })),
   fc.tuple(withoutSettings, settingsStatus).map(([status, clusterSettings]) => ({ ...status, clusterSettings })),
   withoutSettings.map((status) => ({
     ...status,
     receiverBusy: true,
     archivedLsn: 0n,
-    lowersParameters: true,
-    restoreTerm: 7n,
   })),
   fc
     .tuple(
@@ -631,13 +627,12 @@ export const nodeStatus: fc.Arbitrary<NodeStatus> = fc.oneof(
     relaying: ["n5"],
     relays: [{ node: "n5", relay: "n4" }],
   })),
-  withoutSettings.map((status) => ({ ...status, knowsRegions: true, restarted: true, removes: ["n1"] })),
+  withoutSettings.map((status) => ({ ...status, restarted: true, removes: ["n1"] })),
   withoutSettings.map((status) => ({
     ...status,
     cannotConnect: true,
     cannotFlush: true,
     rejectsClients: true,
-    awaitsCheckpoint: true,
     suspended: true,
     work: { step: "promotion", ageMs: 1500, stalled: true },
   })),
@@ -662,9 +657,7 @@ export const nodeStatus: fc.Arbitrary<NodeStatus> = fc.oneof(
       { fault: "logins_fail", node: "n2", count: 0, version: 2 },
     ],
   })),
-  fc
-    .tuple(withoutSettings, orNull(lsn))
-    .map(([status, from]) => ({ ...status, knowsWitnesses: true, witness: { from } })),
+  fc.tuple(withoutSettings, orNull(lsn)).map(([status, from]) => ({ ...status, witness: { from } })),
   fc.tuple(withoutSettings, text(80)).map(([status, stepDownReason]) => ({ ...status, stepDownReason })),
   fc.tuple(withoutSettings, moved).map(([status, last]) => ({ ...status, moved: last })),
   fc

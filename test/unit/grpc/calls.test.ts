@@ -30,6 +30,7 @@ import {
 const { attempt: ATTEMPT } = RECRUIT;
 const ENVELOPE = { cluster: "shop", protocol: PROTOCOL, sender: senderOf("n1"), to: "n2" };
 const RECRUIT_RESPONSE = {
+  fencedUntil: 0n,
   position: { timeline: 6n, lsn: 0xffff_ffff_0000_0001n },
   rulesets: [],
   voter: true,

@@ -52,13 +52,12 @@ const refusal = (code: MalformedCode, field: string, value: string | RegExp = /.
   reason: expect.stringMatching(value),
 });
 
-describe("a node name that older versions reject", () => {
-  it("appears only in fields that they ignore, until the node is a member", () => {
+describe("a node name that is not portable", () => {
+  it("is sent and read in the fields that 0.8.0 uses for it", () => {
     const seen = ["DB4", "n3"].map((node) => ({ node, incarnation: "i", term: 2n, sidecarStart: "s", end: null }));
     const status: NodeStatus = {
       ...sampleStatus("n1"),
       seen,
-      takesAnyName: true,
       pause: { paused: true, number: 1, by: "DB4" },
       blocked: {
         code: receivedCode("missing"),
@@ -77,7 +76,6 @@ describe("a node name that older versions reject", () => {
     const decoded = codecs.watchUpdate.decode(bytes);
     expect(decoded.ok && decoded.value.body.status).toMatchObject({
       seen: [seen[1], seen[0]],
-      takesAnyName: true,
       pause: { by: "DB4" },
       blocked: { missing: ["n3", "DB4"] },
     });
@@ -172,7 +170,7 @@ describe("malformed messages are rejected with a reason", () => {
       refusal("invalid", "attempt.nonce"),
     ],
   ])("%s", (_, body, expected) => {
-    expect(refusalOf(codecs.recruitRequest, body)).toEqual(expected);
+    expect(refusalOf(codecs.recruitRequest, { ...body, acceptsUnreplayed: false })).toEqual(expected);
   });
 
   it("a negative term, as another implementation might encode it", () => {
@@ -265,8 +263,11 @@ describe("malformed messages are rejected with a reason", () => {
     expect(decodedWith({ role: 9 })).toMatchObject({ reason: "malformed status: status.role has an unknown value: 9" });
   });
 
-  it("a missing pause is accepted, since older versions send none", () => {
-    expect(decodedWith({ pause: undefined })).toMatchObject({ value: { body: { status: { pause: NEVER_PAUSED } } } });
+  it("the status of an unsupported release can be read, so that its version is reported", () => {
+    const lacking = { pause: undefined, interlocks: undefined, restoreTerm: undefined, awaitsCheckpoint: undefined };
+    expect(decodedWith(lacking)).toMatchObject({
+      value: { body: { status: { pause: NEVER_PAUSED, interlocks: {} } } },
+    });
   });
 
   it("a password is never quoted", () => {

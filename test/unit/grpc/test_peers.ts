@@ -89,6 +89,7 @@ export function createPeer({ id, port, peers, deliver = () => {}, ...rest }: Tes
 
 export const RECRUIT: RecruitRequest = {
   term: 7n,
+  acceptsUnreplayed: true,
   attempt: { node: "n1", nonce: "x1" },
   seen: { node: "n2", incarnation: "inc-n2", term: 6n, sidecarStart: "b1", end: { sidecarStart: "b2", lsn: 1n } },
 };
@@ -134,6 +135,9 @@ export function sampleStatus(node: string, change: Partial<NodeStatus> = {}): No
     leader: null,
     established: false,
     checkpointed: false,
+    awaitsCheckpoint: false,
+    restoreTerm: 0n,
+    interlocks: {},
     streaming: false,
     position: POSITION_EMPTY,
     rulesets: [],
@@ -166,6 +170,7 @@ export function sampleStatus(node: string, change: Partial<NodeStatus> = {}): No
       dataDir: "data",
       phases: null,
       rejoin: null,
+      quorateVersion: "0.9.0",
     },
     ...change,
   };

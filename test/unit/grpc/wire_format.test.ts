@@ -20,7 +20,6 @@ import type { Codec } from "../../../src/grpc/wire/codec.js";
 import { commitRestoreRequest, commitRestoreResponse } from "../../../src/grpc/wire/commit_restore.js";
 import * as nodes from "../../../src/grpc/wire/nodes.js";
 import * as poolers from "../../../src/grpc/wire/poolers.js";
-import { swapRecordedNames } from "../../../src/sidecar/event_loop/recorded_names.js";
 import * as any from "./arbitraries.js";
 import { declaredFields, declaredPaths, fieldsIn, readByProto, writeByProto } from "./proto_files.js";
 import * as anySettings from "./settings_arbitraries.js";
@@ -115,7 +114,7 @@ const codecOf = (name: string): Codec<unknown> => {
   return entry.codec;
 };
 
-describe("messages recorded from released versions", () => {
+describe("messages recorded from 0.8.0", () => {
   const lines = readFileSync(new URL("recorded/messages.txt", import.meta.url), "utf8")
     .split("\n")
     .slice(1);
@@ -123,7 +122,7 @@ describe("messages recorded from released versions", () => {
     .filter((line) => line !== "")
     .map((line) => {
       const [first, last] = [line.indexOf(" "), line.lastIndexOf(" ")];
-      const decoded = swapRecordedNames(decodeBigintJson(line.slice(first, last))) as {
+      const decoded = decodeBigintJson(line.slice(first, last)) as {
         readonly envelope: Envelope;
         readonly body: unknown;
       };
@@ -172,7 +171,7 @@ describe("the .proto files describe the wire format", () => {
     );
   });
 
-  it("a refusal code that is new since 0.3.0 is sent beside a released one", () => {
+  it("target_unfit is sent and read where 0.8.0 has it", () => {
     const wire = handoverRefusal.write({ code: "target_unfit", reason: "", missing: [], nextStep: "" });
     expect(wire).toMatchObject({ code: "not_possible", exactCode: "target_unfit" });
     expect(handoverRefusal.read({ ...wire, exactCode: "of_a_later_version" }).code).toBe("not_possible");
@@ -189,7 +188,7 @@ describe("the .proto files describe the wire format", () => {
     ["rejoin", "Rejoin"],
     ["restoredCopy", "RestoredCopy"],
     ["restoreState", "RestoreState"],
-  ] as const)("the JSON method %s has the path and the fields of 0.2.0", async (name, path) => {
+  ] as const)("the JSON method %s has the path and the fields of 0.8.0", async (name, path) => {
     const { method, request, response } = jsonCall(name);
     expect(method.path).toBe(`/quorate.v1.Admin/${path}`);
     await fc.assert(

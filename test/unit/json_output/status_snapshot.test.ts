@@ -36,7 +36,7 @@ function snapshotWith(
     host: "n1",
     postgresPort: 1,
     postgresVersion: null,
-    quorateVersion: "0.2.0",
+    quorateVersion: "0.9.0",
     dataDir: "data",
     sidecarPid: 1,
     unixOffsetMs: 0,
@@ -68,9 +68,9 @@ function whyNot(
   return snapshotWith({ n2: reported }, { lastContactMsAgo, rulesets, observers }).nodes[1]?.why_not;
 }
 
-test("each node has the version that it reports, 0.1.0 if it reports none, and null if it was never reachable", () => {
-  const { nodes } = snapshotWith({ n2: { facts: { ...STATUS.facts, quorateVersion: "0.3.1" } }, n3: {}, n4: null });
-  expect(nodes.map((node) => node.quorate_version)).toEqual(["0.2.0", "0.3.1", "0.1.0", null]);
+test("each node has the version that it reports, and null if it was never reachable", () => {
+  const { nodes } = snapshotWith({ n2: { facts: { ...STATUS.facts, quorateVersion: "0.8.0" } }, n3: null });
+  expect(nodes.map((node) => node.quorate_version)).toEqual(["0.9.0", "0.8.0", null]);
 });
 
 test("a node whose authentication rules differ has a warning, unless it or the other node reports no digest", () => {

@@ -3,12 +3,11 @@
  * not mention keeps its current value.
  */
 
-import { lookUp } from "../../lookup.js";
 import type { AdminRefusal, MemberUpdate, RulesetChangeRequest } from "../../messages/admin_requests.js";
 import type { EnforcedSetting } from "../../messages/informational.js";
 import { enforcementFor } from "../../quorum/enforcement.js";
 import { formatSyncStandbyNames } from "../../quorum/sync_standby_names.js";
-import { findConflictingName, isPortableName, NAME_CONFLICT_HINT } from "../../ruleset/node_names.js";
+import { findConflictingName, NAME_CONFLICT_HINT } from "../../ruleset/node_names.js";
 import type { Member, NodeId, Ruleset } from "../../ruleset/ruleset.js";
 import type { RequestedMember, RequestedRuleset } from "../../state/change.js";
 import { type StepContext, updateLeading } from "../../state/step_context.js";
@@ -95,10 +94,7 @@ function wasWiped(ctx: StepContext, present: readonly Member[], id: NodeId): boo
   return reported !== undefined && present.some((member) => member.id === id && member.incarnation !== reported);
 }
 
-/**
- * The refusal if the joining nodes' names cannot be used, or not yet. They must be distinct to PostgreSQL, and accepted
- * by the version that each member runs. `members` are the remaining members.
- */
+/** The joining nodes' names must be distinct to PostgreSQL. `members` are the remaining members. */
 function validateJoiningNames(
   ctx: StepContext,
   members: readonly NodeId[],
@@ -116,23 +112,8 @@ function validateJoiningNames(
         reason: `PostgreSQL treats the node names ${id} and ${other} as equal`,
         nextStep: NAME_CONFLICT_HINT,
       };
-    const old = isPortableName(id) ? [] : members.filter((member) => acceptsOnlyPlainNames(ctx, member));
-    if (old.length === 0) continue;
-    return {
-      ...refusal,
-      reason:
-        `${old.join(" and ")} run${old.length === 1 ? "s" : ""} an older version of Quorate that does not accept ` +
-        `the node name ${id}`,
-      nextStep: `upgrade Quorate on ${old.join(" and ")}, then retry`,
-    };
   }
   return null;
-}
-
-/** Whether the member's last status came from a version that accepts only plain node names. */
-function acceptsOnlyPlainNames(ctx: StepContext, member: NodeId): boolean {
-  const status = lookUp(ctx.volatile.peers, member)?.status ?? null;
-  return status !== null && status.takesAnyName !== true;
 }
 
 /** Reports what a ruleset change would do, without changing anything. */

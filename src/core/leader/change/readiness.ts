@@ -19,7 +19,6 @@ import { isFresh, reportedIncarnation } from "../../view/peers.js";
 import { isRecalled, relayedFollowers } from "../../view/relays.js";
 import { neededWithoutSidecar } from "./failsafe_reliance.js";
 import { buildTargetRuleset } from "./target_ruleset.js";
-import { checkMemberVersions } from "./versions.js";
 
 interface Blocker {
   readonly refusal: AdminRefusal;
@@ -112,8 +111,6 @@ function findChangeBlocker(ctx: StepContext, leading: Leading, target: Ruleset):
     const nextStep = "remove recovery_min_apply_delay from the node's configuration and reload it, then retry";
     return { isTransient: false, refusal: { code: "invalid_ruleset", reason, missing: [], nextStep } };
   }
-  const versionRefusal = checkMemberVersions(ctx, leading.ruleset, target);
-  if (versionRefusal !== null) return { isTransient: false, refusal: versionRefusal };
   const leaderless = findPauseBlocker(ctx, target);
   if (leaderless !== null) return leaderless;
   const joint = [leading.ruleset, target];

@@ -46,7 +46,7 @@ export function buildTargetRuleset(
       incarnation,
       labels: requested.labels ?? old?.labels ?? configured?.labels ?? {},
       eligible: !witness && (requested.eligible ?? (old && hasOwnEligibility(old)) ?? configured?.lead ?? true),
-      // Older versions reject a record that has this field.
+      // The field is stored only if it is set.
       ...(priority === PRIORITY_DEFAULT ? {} : { priority }),
       ...(witness ? { witness } : {}),
     });

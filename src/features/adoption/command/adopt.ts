@@ -121,10 +121,7 @@ async function requestPlan(
     const plan = last.result.kind === "refused" ? (last.result.plan ?? null) : null;
     return { kind: "answered", outcome: toOutcome(last.result), plan };
   }
-  const reason = last.unimplemented
-    ? "the sidecars run an older version of Quorate that does not support adoption. Hint: upgrade them."
-    : last.reason;
-  return { kind: "answered", outcome: { ...EMPTY_OUTCOME, reason: `nothing was changed: ${reason}` }, plan: null };
+  return { kind: "answered", outcome: { ...EMPTY_OUTCOME, reason: `nothing was changed: ${last.reason}` }, plan: null };
 }
 
 function planToJson({

@@ -121,7 +121,7 @@ export async function recordVerdict(
     if (failure !== null)
       return writeLines(
         context.stderr,
-        `warning: could not record the ${isVerdict ? "result" : "time of the test"} in the repository, which needs a leader of ${isVerdict ? "0.3.0" : "0.5.0"} or later: ${failure.message}`,
+        `warning: could not record the ${isVerdict ? "result" : "time of the test"} in the repository: ${failure.message}`,
       );
   }
 }

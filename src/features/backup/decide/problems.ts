@@ -141,5 +141,5 @@ export function catchUpProblem(failure: string): Problem {
 export const LEADER_LACKS_SECOND: Problem = {
   code: "backup_repository_not_shared",
   text: "the leader has no second repository, so it receives neither WAL nor backups",
-  next: "upgrade the leader to 0.4.0 or later, add backup.second to its file, and run quorate reload --all",
+  next: "add backup.second to the leader's file, and run quorate reload --all",
 };

@@ -1,6 +1,6 @@
 /** Chooses the node for a scheduled test restore, whose load should not delay commits. */
 
-import { type NodeStatus, UNREPORTED_VERSION } from "../../../core/messages/nodes.js";
+import type { NodeStatus } from "../../../core/messages/nodes.js";
 import { satisfiedAll } from "../../../core/quorum/policy.js";
 import type { Ruleset } from "../../../core/ruleset/ruleset.js";
 
@@ -10,12 +10,7 @@ export interface TestNode {
   readonly obstacle: string | null;
 }
 
-export type Standby = Pick<NodeStatus, "node" | "voter" | "witness" | "room"> & {
-  readonly facts: Pick<NodeStatus["facts"], "quorateVersion">;
-};
-
-/** These would neither lower the priority of a test nor abort it. */
-const TOO_OLD = /^0\.[0-4]\./;
+export type Standby = Pick<NodeStatus, "node" | "voter" | "witness" | "room">;
 
 /**
  * Best first: observers, members that commits can do without, then by free space. If the policy needs a member even
@@ -30,10 +25,8 @@ export function testNodes(leader: string, rulesets: readonly Ruleset[], standbys
   const isNeeded = (node: string) =>
     isMember(node) && !satisfiedAll(rulesets, leader, new Set([leader, ...voters.filter((id) => id !== node)]));
   const rank = ({ node }: Standby) => Number(isMember(node)) + Number(isNeeded(node));
-  const obstacleOf = ({ node, facts }: Standby) => {
-    if (TOO_OLD.test(facts.quorateVersion ?? UNREPORTED_VERSION)) return `${node} needs Quorate 0.5.0 or later`;
-    return isNeeded(node) && !isComplete ? `commits depend on ${node} while another member is not streaming` : null;
-  };
+  const obstacleOf = ({ node }: Standby) =>
+    isNeeded(node) && !isComplete ? `commits depend on ${node} while another member is not streaming` : null;
   const nodes = standbys
     .filter(({ witness }) => witness === undefined)
     .sort((a, b) => rank(a) - rank(b) || (b.room?.freeBytes ?? 0) - (a.room?.freeBytes ?? 0))

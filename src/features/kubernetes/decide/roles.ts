@@ -16,9 +16,6 @@ import { isHealthy } from "../../../sidecar/http/health.js";
 import type { ViewResult } from "../../../sidecar/http/view.js";
 import type { NodeState, Role } from "../service/node_state.js";
 
-/** The versions before 0.8.0. */
-const IGNORES_POOLERS = /^0\.[0-7]\./;
-
 export function hasRole({ volatile }: State): boolean {
   return volatile.leading !== null || volatile.following !== null;
 }
@@ -50,10 +47,6 @@ export function nodeStateOf(state: State, role: Role | null, { nodes }: Pick<Clu
     areAllEmpty:
       nodes.every(({ id, witness }) => witness || isEmpty(statusOfNode(id))) &&
       peers.every((peer) => peer.witness !== undefined || isEmpty(peer)),
-    hasOneVersion: peers.every(({ facts }) => facts.quorateVersion === config.quorateVersion),
-    hasOlderSuccessor: peers.some(
-      ({ witness, facts }) => witness === undefined && IGNORES_POOLERS.test(facts.quorateVersion ?? ""),
-    ),
     unreachable: nodes.map(({ id }) => id).filter((id) => statusOfNode(id) === null),
   };
 }

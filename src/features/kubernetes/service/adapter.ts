@@ -54,8 +54,7 @@ const UNKNOWN: NodeState = {
   areAllEmpty: false,
 };
 
-/** An older sidecar would treat the warnings' codes as degraded. */
-const reportsWarnings = ({ role, hasOneVersion }: NodeState) => role === "primary" && hasOneVersion === true;
+const reportsWarnings = ({ role }: NodeState) => role === "primary";
 
 export class KubernetesAdapter {
   private state = UNKNOWN;

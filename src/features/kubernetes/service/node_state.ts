@@ -17,10 +17,6 @@ export interface NodeState {
   readonly isNew: boolean;
   /** Every configured data node is reachable, and none has data. */
   readonly areAllEmpty: boolean;
-  /** Every reachable sidecar runs the same version of Quorate as this one. */
-  readonly hasOneVersion?: boolean;
-  /** A reachable data node runs a version that does not maintain the poolers' Service. */
-  readonly hasOlderSuccessor?: boolean;
   /** The configured nodes whose sidecars send no heartbeats. */
   readonly unreachable?: readonly string[];
   /** The major version of the node's data, followed by the target of an upgrade in progress. */

@@ -123,9 +123,9 @@ export class PoolerService {
       logger.warn({ mark: "poolers_unreachable" }, `${problem.text}. Hint: ${problem.next}.`);
     this.problems = lost.length === 0 ? [] : [problem];
     this.reachedNone = reachesNone;
-    // Endpoints list one address family. An older leader would never restore the selector.
+    // Endpoints list one address family.
     const family = familyOf(poolers[0]?.address ?? "");
-    const canWithdraw = service.spec?.ipFamilies?.join() === family && this.state().hasOlderSuccessor !== true;
+    const canWithdraw = service.spec?.ipFamilies?.join() === family;
     const isDisabled = service.spec?.selector?.[COMPONENT] === DISABLED;
     const isDue = lost.length > 0 && reachable.length > 0 && canWithdraw;
     const lister = isDue ? await api.get("services", podListOf(name)) : null;

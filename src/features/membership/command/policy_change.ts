@@ -60,8 +60,6 @@ export async function setPolicy(
     send: (to, signal) => sendAdminRequest(to, ADMIN_CALLS.changeRules, sent, signal),
   });
   const planned = await requestRulesetChange(context, changeOptions(null, { ...request, dryRun: true, waitMs: 0 }));
-  if (planned?.plan != null && file?.regions !== undefined && planned.plan.after.home === undefined)
-    return { outcome: { ...planned.outcome, ok: false, refusal: OLDER_LEADER }, plan: null };
   if (planned?.plan != null) {
     const { members, policy: next } = planned.plan.after;
     const eligible = members.filter((member) => member.eligible && allowsLeader(next, member.id)).map(({ id }) => id);
@@ -76,14 +74,6 @@ export async function setPolicy(
   if (planned === null || changeResponse === null) return null;
   return { outcome: changeResponse.outcome, plan: planned.plan };
 }
-
-/** An older leader ignores the section `regions`, and would apply the rest of the file without it. */
-const OLDER_LEADER = {
-  code: "earlier_version",
-  reason: "the leader runs an older version of Quorate that does not support a home region",
-  missing: [],
-  next_step: "upgrade all nodes, then try again",
-};
 
 /** Membership changes must be explicit: omitting a node from the file must not remove it. */
 function membershipWarnings({ file, nodes }: ClusterConfig, memberIds: readonly string[]): string[] {

@@ -9,7 +9,7 @@ export interface SidecarAddress extends PeerAddress {
 /** The last report of a configured node. */
 export interface MemberReport {
   readonly connected: boolean;
-  /** The other members that the node has reached. Empty if its sidecar is too old to report them. */
+  /** The other members that the node has reached. */
   readonly members: readonly PeerAddress[];
 }
 

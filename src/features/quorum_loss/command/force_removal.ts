@@ -265,11 +265,7 @@ async function removeByElection(removal: Removal): Promise<ForceRemovalJson | nu
     send: (signal) => sendAdminRequest(to, ADMIN_CALLS.giveUp, request, signal),
   });
   if (reply === null) return null;
-  const outcome = reply.ok
-    ? handoverOutcome(reply.result)
-    : reply.unimplemented
-      ? { ...EMPTY_OUTCOME, refusal: unsupportedVersionRefusal(id) }
-      : await outcomeFromStatus(config, tls, id, reply);
+  const outcome = reply.ok ? handoverOutcome(reply.result) : await outcomeFromStatus(config, tls, id, reply);
   const took_ms = Math.round(performance.now() - startedMs);
   const next_step = outcome.ok ? `${pauseHint(responses)}${recoveryHint(plan.gone, plan.json.remaining)}` : null;
   const missing_after = outcome.ok ? await finalMissingAfter({ config, tls }, plan, outcome) : null;
@@ -308,15 +304,6 @@ function typeNodeNames(nodes: readonly string[]): Confirmation {
     question: `to confirm that these nodes are down and will never run in isolation, type their names (${nodes.join(" ")}):`,
     accepts: (typed) => asSet(typed.split(/[\s,]+/).filter((word) => word !== "")) === asSet(nodes),
     ifDeclined: "the names that you typed do not match the nodes to force-remove; nothing was changed",
-  };
-}
-
-function unsupportedVersionRefusal(id: string): NonNullable<ForceRemovalJson["refusal"]> {
-  return {
-    code: "earlier_version",
-    reason: `${id} runs an older version of Quorate that does not support force-removal`,
-    missing: [],
-    next_step: "upgrade the remaining nodes, then try again",
   };
 }
 

@@ -43,7 +43,7 @@ export interface LastCopyOptions extends ApprovalOptions {
 export type LastCopyOutcome = Pick<ForceRemovalJson, "ok"> &
   Partial<Pick<ForceRemovalJson, "asked" | "leader" | "term" | "took_ms" | "refusal" | "reason" | "last_copy">>;
 
-/** The reports of the nodes that have a status. A failure stands for a node that cannot report, as before 0.6.0. */
+/** The reports of the nodes that have a status. A failure stands for a node that cannot report. */
 export function inspectNodes(
   cluster: Cluster,
   responses: readonly StatusResponse[],
@@ -109,7 +109,7 @@ interface Survivor {
   readonly responses: readonly StatusResponse[];
 }
 
-/** The command may reach nodes that the kept node cannot, and a sidecar before 0.7.0 ignores a source that fails. */
+/** The command may reach nodes that the kept node cannot. */
 async function findMissedSource(
   cluster: Cluster,
   { report: kept, responses }: Survivor,
@@ -122,10 +122,9 @@ async function findMissedSource(
   const reports = (await inspectNodes(cluster, missed)).flatMap((each) =>
     each instanceof CommandFailed ? [] : [each],
   );
-  const responding = missed.map(({ id, status }) => ({
+  const responding = missed.map(({ id }) => ({
     id,
     report: reports.find(({ node }) => node === id) ?? null,
-    version: status?.nodes.find((node) => node.id === id)?.quorate_version ?? null,
   }));
   return findUnreadSource(kept, sources, responding);
 }
@@ -158,9 +157,7 @@ export async function keepLastCopy(
   if (planned.kind !== "planned") return null;
   const obstacle =
     planned.plan.obstacle ??
-    (asCopy
-      ? (requireCopyPlan(planned.plan) ?? (await checkLoaded(context, cluster, node)))
-      : await findMissedSource(cluster, survivor, planned.plan));
+    (asCopy ? await checkLoaded(context, cluster, node) : await findMissedSource(cluster, survivor, planned.plan));
   const last_copy = { ...planned.plan, obstacle };
   const { inconsistent } = last_copy;
   const command = `quorate ${asCopy ? "open-snapshot" : "force-remove --keep"} ${node.id}`;
@@ -206,12 +203,6 @@ export async function keepLastCopy(
       ? `could not recover the data of ${node.id}: ${result.message}. No data was deleted. Hint: fix the cause, and run ${command} again.`
       : `${node.id} is now the only member, but does not accept clients yet. Hint: check quorate status.`;
   return { ...common, ok: false, reason };
-}
-
-function requireCopyPlan({ node, copy }: LastCopyPlanJson): Obstacle | null {
-  if (copy !== undefined) return null;
-  const reason = `${node} runs a version of Quorate before 0.7.0, which cannot open a snapshot as a copy`;
-  return { code: "earlier_version", reason, next_step: `upgrade Quorate on ${node}` };
 }
 
 /** Returns the term, or the obstacle if the election needs consent. */

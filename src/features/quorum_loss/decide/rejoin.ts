@@ -70,11 +70,6 @@ export interface PlanOptions {
   readonly cause: string;
 }
 
-export function refuseOlder(ids: readonly string[]): Refusal {
-  const reason = `the version of Quorate on ${ids.join(" and ")} does not support quorate readmit`;
-  return newRefusal("earlier_version", reason, `upgrade Quorate on ${ids.join(" and ")}, then retry`, ids);
-}
-
 export function stepsOf(
   { id, observer }: Pick<NodeConfig, "id" | "observer">,
   state: Pick<RejoinStateJson, "reason" | "old_data">,

@@ -3,7 +3,6 @@
 import { decodeMessage } from "../../../core/hints.js";
 import { parseLsn } from "../../../core/wal/lsn.js";
 import { comparePositions, POSITION_EMPTY } from "../../../core/wal/position.js";
-import { compareVersion } from "../../../platform/tested_versions.js";
 import type { NodeReport, Obstacle, SourceJson } from "../schema/last_copy.js";
 import { endOf } from "./last_copy.js";
 
@@ -12,8 +11,6 @@ export interface RespondingNode {
   readonly id: string;
   /** Null if the node has refused to report, or could not. */
   readonly report: NodeReport | null;
-  /** Its version of Quorate, if known. */
-  readonly version: string | null;
 }
 
 /** A node without this database, or whose WAL ends no later than that of the kept node, is no obstacle. */
@@ -42,14 +39,8 @@ export function findUnreadSource(
   return null;
 }
 
-function remedy(kept: string, { id, report, version }: RespondingNode, hint: string | undefined): string {
+function remedy(kept: string, { id, report }: RespondingNode, hint: string | undefined): string {
   if (report?.wal === null) return `fix the error in the log of ${id}`;
-  if (isTooOld(version)) return `upgrade Quorate on ${id} from ${version} to 0.7.0 or later`;
   if (report !== null && hint !== undefined) return hint;
   return `check that ${kept} can connect to ${id}, and that the configuration file of each lists the other`;
-}
-
-/** Such a sidecar gives its WAL only to a member, or to no node at all. */
-function isTooOld(version: string | null): boolean {
-  return version !== null && compareVersion(version, "0.7") < 0;
 }

@@ -67,7 +67,6 @@ export const lastCopyPlanShape = z.looseObject({
 
 const request = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("inspect") }),
-  /** Since 0.8.0. */
   z.object({ kind: z.literal("find_primaries") }),
   z.object({ kind: z.literal("read"), segment: count, offset: count }),
   /** Starts the work, and is repeated until the response is not `working`. */
@@ -78,7 +77,7 @@ const request = z.discriminatedUnion("kind", [
     verifies: z.boolean(),
     /** How long a repository may take for its first response. 0 leaves the archive out. */
     archive_ms: count,
-    /** For `quorate open-snapshot`. A sidecar before 0.7.0 ignores it, and returns a plan without `copy`. */
+    /** For `quorate open-snapshot`. */
     as_copy: z.boolean().optional(),
     /** Omits the checks for a running original. */
     assumes_lost: z.boolean().optional(),

@@ -92,8 +92,7 @@ export class FileWatcher {
     if (isFirst) onChanged();
     const result = await validate(text);
     if (result.kind === "taken") return { kind: "valid", next: result, text };
-    const { code, reason, nextStep } = result.refusal;
-    if (code === "earlier_version") return refused(reason, nextStep);
+    const { code, reason } = result.refusal;
     return refused(reason, code === "needs_its_host" ? "revert this change, or restart the sidecar" : FIX_HINT);
   }
 }

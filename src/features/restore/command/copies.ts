@@ -101,7 +101,7 @@ export async function copyStatus(cluster: Cluster, nodes: readonly NodeConfig[])
   });
 }
 
-/** Fails if a node may still have a copy. An older sidecar has none. */
+/** Fails if a node may still have a copy. */
 export async function discardCopies(
   context: AdminContext,
   cluster: Cluster,
@@ -115,7 +115,7 @@ export async function discardCopies(
     return { ...before, error };
   };
   const copies = await Promise.all(nodes.map(discard));
-  const error = joinErrors(copies.filter((copy) => copy.error?.code !== "old_sidecar"));
+  const error = joinErrors(copies);
   return restoreJson("discard", copies, { dry_run: dryRun, error });
 }
 

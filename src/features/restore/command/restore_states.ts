@@ -21,10 +21,10 @@ export async function fetchRestoreState(
   const { id } = node;
   const deadlineMs = remove.length === 0 ? inspectMs : REMOVE_DEADLINE_MS;
   const reply = await callJsonRpc(cluster, node, RESTORE_STATE_RPC, { remove: [...remove] }, deadlineMs);
-  if (!reply.ok) return { id, state: null, reason: reply.reason, isOlder: reply.unimplemented === true };
+  if (!reply.ok) return { id, state: null, reason: reply.reason };
   return reply.result !== undefined
     ? { id, state: reply.result }
-    : { id, state: null, reason: "unrecognized response format", isOlder: false };
+    : { id, state: null, reason: "unrecognized response format" };
 }
 
 /**
@@ -39,6 +39,6 @@ export function fetchRestoreStates(cluster: Cluster, isEmpty = false): Promise<S
 
 /** @throws if no sidecar is reachable. */
 export function requireAnyResponse(responses: readonly StateResponse[]): void {
-  const failures = responses.flatMap((each) => (each.state === null && !each.isOlder ? each : []));
+  const failures = responses.flatMap((each) => (each.state === null ? each : []));
   if (failures.length === responses.length) throw noSidecarAnswered(failures);
 }

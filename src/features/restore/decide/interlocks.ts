@@ -2,7 +2,6 @@
 
 import type { State } from "../../../core/state/state.js";
 import { statusOf } from "../../../core/status/status.js";
-import { interlocksOf } from "../../../core/view/interlocks.js";
 import { isFresh } from "../../../core/view/peers.js";
 import { formatDuration } from "../../../platform/format.js";
 
@@ -16,10 +15,10 @@ export function reportsMigration(state: State | null): boolean | null {
   if (state === null) return null;
   const peers = Object.values(state.volatile.peers);
   const all = [statusOf(state), ...peers.flatMap(({ status }) => status ?? [])];
-  if (all.some((status) => interlocksOf(status).isMigrating === true)) return true;
+  if (all.some((status) => status.interlocks.isMigrating === true)) return true;
   const reachable = [statusOf(state), ...peers.flatMap((peer) => (isFresh(state, peer) ? [peer.status] : []))];
   const leaders = reachable.filter(({ established }) => established);
-  return leaders.every((status) => interlocksOf(status).isMigrating === false) ? false : null;
+  return leaders.every((status) => status.interlocks.isMigrating === false) ? false : null;
 }
 
 export interface RecoveryRefusal {

@@ -6,7 +6,7 @@ import { lookUp } from "../../../core/lookup.js";
 import type { SettingsDocument } from "../../../core/messages/cluster_settings.js";
 import { changedNames, LINE_KEYS } from "../decide.js";
 import { dataNodesIn } from "./propagation.js";
-import { olderSidecar, requireStatuses, type Session } from "./session.js";
+import { requireStatuses, type Session } from "./session.js";
 
 export interface FileSettings {
   readonly document: SettingsDocument;
@@ -38,8 +38,7 @@ export async function readFileSettings(session: Session, source: NodeConfig): Pr
   const base = files.find(({ id }) => id === source.id);
   if (base === undefined) {
     const reply = replies.find(({ id }) => id === source.id)?.reply;
-    if (reply?.ok === true) throw olderSidecar(source.id);
-    const message = `could not read the configuration of ${source.id}: ${reply?.reason ?? "it is not a data node"}`;
+    const message = `could not read the configuration of ${source.id}: ${reply?.ok === false ? reply.reason : "it is not a data node"}`;
     throw new CommandFailed(EXIT.unreachable, "no_sidecar_answered", message);
   }
   const names = new Set(files.flatMap(({ document }) => changedNames(base.document, document)));

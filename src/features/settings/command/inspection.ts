@@ -7,7 +7,7 @@ import type { SettingsHistoryJson, SettingsShowJson } from "../../../json_output
 import { diffDocuments, documentJson } from "../decide.js";
 import { readFileSettings } from "./file_settings.js";
 import { unknownVersion } from "./proposers.js";
-import { leaderIn, olderSidecar, requireStatuses, type Session } from "./session.js";
+import { leaderIn, requireStatuses, type Session } from "./session.js";
 
 interface Source {
   readonly node: NodeConfig;
@@ -28,8 +28,6 @@ async function findSource(session: Session): Promise<Source> {
     .flatMap(({ node, reply }) => (reply.ok ? [{ node, current: reply.result.versions[0] ?? null }] : []))
     .sort((a, b) => (b.current?.term ?? 0) - (a.current?.term ?? 0) || versionOf(b) - versionOf(a));
   if (source === undefined) {
-    const older = replies.find(({ reply }) => !reply.ok && reply.unimplemented);
-    if (older !== undefined) throw olderSidecar(older.node.id);
     const reasons = replies.flatMap(({ node, reply }) => (reply.ok ? [] : [`${node.id}: ${reply.reason}`]));
     throw unreadable(reasons.join("; ") || "no data node responded");
   }

@@ -80,11 +80,6 @@ export class SettingsRefused extends CommandFailed {
   }
 }
 
-export function olderSidecar(node: string): SettingsRefused {
-  const reason = `${node} runs an older version of Quorate that does not support cluster-wide settings`;
-  return new SettingsRefused("older_sidecars", reason, "upgrade all nodes, then try again", [node]);
-}
-
 export interface Leader {
   readonly node: NodeConfig;
   readonly term: number;
@@ -149,7 +144,6 @@ export async function readVersion(
   const read = await pollLeader(session, deadlineAfter(session.deadlineMs), async ({ node }) => {
     const reply = await session.sidecars.read(node, { limit: 1, upTo });
     if (reply.ok) return { leader: node, version: reply.result.versions[0] ?? null };
-    if (reply.unimplemented) throw olderSidecar(node.id);
     failure = `${node.id}: ${reply.reason}`;
     return undefined;
   });

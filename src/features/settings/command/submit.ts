@@ -8,7 +8,7 @@ import type {
 } from "../../../core/messages/cluster_settings.js";
 import { deadlineAfter } from "../../../platform/polling.js";
 import { isSameDocument } from "../decide.js";
-import { type Leader, noLeader, olderSidecar, pollLeader, type Session, SettingsRefused } from "./session.js";
+import { type Leader, noLeader, pollLeader, type Session, SettingsRefused } from "./session.js";
 
 export type Submitted = Exclude<ChangeSettingsResult, { kind: "unknown" }>;
 export type Refused = Extract<ChangeSettingsResult, { kind: "refused" }>;
@@ -67,7 +67,6 @@ class Submission {
     const reply = await session.sidecars.change(leader.node, request);
     session.signal.throwIfAborted();
     if (!reply.ok) {
-      if (reply.unimplemented) throw olderSidecar(id);
       this.recordFailure(leader, `${id}: ${reply.reason}`);
       return this.giveUpAfterRepeatedFailures(leader);
     }

@@ -67,19 +67,16 @@ async function fetchReports(session: Session): Promise<Report[]> {
       const node = config.nodes.find((each) => each.id === id);
       // A node in maintenance mode is ineligible only in the ruleset. A non-member is reported as eligible.
       const mayLead = (eligible && member === true) || (node ? node.lead !== false && !node.observer : eligible);
-      if (node === undefined) return { node: id, mayLead, isOlder: false, why: `not listed in ${config.file}` };
+      if (node === undefined) return { node: id, mayLead, why: `not listed in ${config.file}` };
       const reply = await sidecars.resources(node);
       if (reply.ok && reply.result) return { ...reply.result, node: id, mayLead };
-      const isOlder = !reply.ok && reply.unimplemented === true;
-      const why = reply.ok ? "unrecognized response format" : isOlder ? "version 0.6.0 or earlier" : reply.reason;
-      return { node: id, mayLead, isOlder, why };
+      const why = reply.ok ? "unrecognized response format" : reply.reason;
+      return { node: id, mayLead, why };
     }),
   );
   const missing = replies.filter((reply) => "why" in reply);
   const needed = missing.filter(({ mayLead }) => mayLead);
   const problem = "a node that may lead did not report its resources";
-  if (needed.every(({ isOlder }) => isOlder))
-    refuse(needed, "older_sidecars", problem, "upgrade all nodes, then try again");
   refuse(needed, "resources_unknown", problem, "check these nodes with quorate status, then try again");
   for (const { node, why } of missing) warn(`could not check whether the settings fit ${node}: ${why}`);
   return replies.filter((reply): reply is Report => !("why" in reply));

@@ -4,7 +4,6 @@ import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
 import { callJsonRpc } from "../../../admin_client/sidecars/json_request.js";
 import { abortableSleep, progressPrinter } from "../../../admin_client/waiting.js";
 import { deadlineAfter } from "../../../platform/polling.js";
-import { sidecarsTooOld } from "../decide.js";
 import {
   type RehearsalReport,
   UPGRADE_STATE_RPC,
@@ -32,12 +31,7 @@ const INTERRUPTED: UpgradeFailure = {
   message: "a sidecar has restarted or is unreachable",
 };
 
-export function refuseOldSidecars(nodes: readonly string[]): void {
-  const { code, message } = sidecarsTooOld(nodes);
-  if (nodes.length > 0) throw new CommandFailed(EXIT.refused, code, message);
-}
-
-/** Omits the nodes that do not respond. @throws if a sidecar is too old. */
+/** Omits the nodes that do not respond. */
 export async function fetchUpgradeStates(cluster: Cluster): Promise<readonly NodeState[]> {
   const replies = await Promise.all(
     cluster.config.nodes.map(async (node) => ({
@@ -45,8 +39,6 @@ export async function fetchUpgradeStates(cluster: Cluster): Promise<readonly Nod
       reply: await callJsonRpc(cluster, node, UPGRADE_STATE_RPC, {}, REQUEST_MS),
     })),
   );
-  const old = replies.filter(({ reply }) => !reply.ok && reply.unimplemented === true).map(({ node }) => node);
-  refuseOldSidecars(old);
   return replies.flatMap(({ node, reply }) => (reply.ok && reply.result ? [{ ...reply.result, node }] : []));
 }
 

@@ -11,7 +11,7 @@ import { announce, proposeCommit } from "../../../sidecar/event_loop/upgrade_agr
 import type { Job } from "../../../sidecar/node/jobs.js";
 import type { LocalRequests } from "../../../sidecar/node/local_requests.js";
 import type { NodeContext } from "../../../sidecar/node/service.js";
-import { requireTestedPair, sidecarsTooOld, slotsWouldBeLost, upgradingNodes } from "../decide.js";
+import { requireTestedPair, slotsWouldBeLost, upgradingNodes } from "../decide.js";
 import type { RehearsalReport, UpgradePlan, UpgradeRequest, UpgradeResponse } from "../schema.js";
 import {
   allLostSlots,
@@ -179,8 +179,6 @@ export class Coordinator {
     const { term, members, nodes: all } = upgradingNodes(context.core.loop.state);
     await this.locally(() => requireCompatible(runningInstance(local), this.to));
     const responses = await this.onAll(all, { kind: "check", to: this.to, compares_nodes: true }, "checked");
-    const old = responses.filter(({ format }) => format === undefined).map(({ node }) => node);
-    if (old.length > 0) throw sidecarsTooOld(old);
     const withRole = (...roles: readonly string[]) =>
       responses.flatMap(({ node, role }) => (roles.includes(role) ? node : []));
     const checks = responses.filter(({ role }) => role === "data");

@@ -62,21 +62,8 @@ export function dataNodes(state: State): NodeId[] {
   return [...ids].filter((id) => !isWitness(id)).sort();
 }
 
-/** @param unknownToo includes the nodes from which no status has been received. */
-export function olderSidecars(state: State, unknownToo: boolean): NodeId[] {
-  return dataNodes(state).filter((id) => {
-    if (id === state.config.self) return false;
-    const status = lookUp(state.volatile.peers, id)?.status ?? null;
-    return status === null ? unknownToo : status.clusterSettings === undefined;
-  });
-}
-
 /** Checked before the validation, and again immediately before the write. */
-export function checkRequest(
-  state: State,
-  request: ChangeSettingsRequest,
-  current: SettingsVersion | null,
-): Refused | null {
+export function checkRequest(request: ChangeSettingsRequest, current: SettingsVersion | null): Refused | null {
   const version = current?.version ?? 0;
   const base = request.kind === "confirm" ? request.version : request.baseVersion;
   if (base !== version || (request.kind === "confirm" && current === null))
@@ -97,16 +84,7 @@ export function checkRequest(
       `version ${version} of the cluster-wide settings is unconfirmed, and is rolled back at ${current.confirmBy}`,
       "run quorate config confirm or quorate config rollback first",
     );
-  // Every node was checked for the first version, so it may be down now. A rollback must always be possible.
-  const older = current?.previous === undefined ? olderSidecars(state, current === null) : [];
-  if (older.length === 0) return null;
-  const names = older.join(" and ");
-  return refused(
-    "older_sidecars",
-    `${names} may be running an older version of Quorate that does not support cluster-wide settings`,
-    `upgrade or start Quorate on ${names}, then retry`,
-    older,
-  );
+  return null;
 }
 
 export function checkValidations(validations: readonly SettingsValidation[]): Refused | null {

@@ -59,7 +59,7 @@ export class SettingsStore {
     }
     if (leading !== null) this.writer?.advance(state, leading);
     replica.advance(state);
-    const problems = [...replica.problems(state), ...(this.writer?.problems(state) ?? [])];
+    const problems = [...replica.problems(state), ...(this.writer?.problems() ?? [])];
     const { status } = replica;
     const text = JSON.stringify([status, problems]);
     if (text === this.reported) return;

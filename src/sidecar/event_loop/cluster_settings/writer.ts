@@ -20,15 +20,7 @@ import { isNewer, sameStamp, stampOf } from "../../../core/view/cluster_settings
 import { isSwitchingOver } from "../../../core/view/leadership.js";
 import { isFresh } from "../../../core/view/peers.js";
 import { PATIENCE_MS, RETRY_MS, type SettingsPorts, type TableEnd } from "./ports.js";
-import {
-  checkRequest,
-  checkValidations,
-  dataNodes,
-  notLeader,
-  notStored,
-  olderSidecars,
-  sameDocument,
-} from "./refusals.js";
+import { checkRequest, checkValidations, dataNodes, notLeader, notStored, sameDocument } from "./refusals.js";
 import type { Replica } from "./replica.js";
 
 /** Finds a dropped table, and a commit of the previous sidecar that was still in progress. */
@@ -119,7 +111,7 @@ export class Writer {
     const { body, validating } = request;
     if (validating !== null && validating > 0) return;
     const current = this.replica.decided;
-    const refusal = checkRequest(state, body, current) ?? checkValidations(request.validations);
+    const refusal = checkRequest(body, current) ?? checkValidations(request.validations);
     if (refusal !== null) return this.reply(request, refusal);
     const version = current?.version ?? 0;
     if (body.kind === "confirm") {
@@ -139,9 +131,8 @@ export class Writer {
 
   private validate(state: State, request: Request, document: SettingsDocument): void {
     const isUp = (now: State, id: NodeId) => id === now.config.self || isFresh(now, lookUp(now.volatile.peers, id));
-    const older = olderSidecars(state, false);
     const nodes = dataNodes(state);
-    const asked = nodes.filter((id) => isUp(state, id) && !older.includes(id));
+    const asked = nodes.filter((id) => isUp(state, id));
     request.unreachable.push(...nodes.filter((id) => !asked.includes(id)));
     request.validating = asked.length;
     request.deadlineMs = Number.POSITIVE_INFINITY;
@@ -232,7 +223,7 @@ export class Writer {
     if (this.requests.delete(request)) request.done(result);
   }
 
-  problems(state: State): Problem[] {
+  problems(): Problem[] {
     const { failure, replica } = this;
     if (replica.decided === null) return [];
     const { version, confirmBy } = replica.decided;
@@ -250,13 +241,6 @@ export class Writer {
         next:
           "fix the cause, or drop the table, which the leader recreates with the current version: " +
           psqlCommand({}, sql`DROP TABLE quorate.settings_history`),
-      });
-    const older = olderSidecars(state, false).join(" and ");
-    if (older !== "")
-      problems.push({
-        code: "settings_unsupported",
-        text: `the cluster-wide settings and hba rules are ignored by the older version of Quorate on ${older}`,
-        next: `upgrade Quorate on ${older}`,
       });
     return problems;
   }

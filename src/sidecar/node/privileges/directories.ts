@@ -20,6 +20,7 @@ import { hasCode } from "../../../platform/errors.js";
 import { isProtectedFrom, type UnprivilegedUser } from "../../../platform/path_safety.js";
 import type { OsUser } from "../../../platform/process/os_user.js";
 import { asUser } from "../../../platform/process/switch_user.js";
+import { ROOT_OWNED_FILE_PATTERN } from "../../state_files/migrate.js";
 import { STATE_FILE_NAME } from "../../state_files/state_file.js";
 
 export interface NodeDirectories {
@@ -31,8 +32,6 @@ export interface NodeDirectories {
 
 /** Other users can traverse the directory but not list it. */
 const TRAVERSE_ONLY_MODE = 0o711;
-/** Matches the start of the files that older sidecars wrote as root: state file, lock file and credentials. */
-const SIDECAR_FILE_PATTERN = /^(QUORATE-STATE \d|\{"pid":\d+,"startTicks":|\{"(superuser|replication)Password":)/;
 const HEAD_BYTES = 4096;
 const { O_RDONLY, O_DIRECTORY, O_NOFOLLOW, O_NONBLOCK } = constants;
 
@@ -151,7 +150,7 @@ function chownSidecarFiles(stateDir: string, { uid, gid }: OsUser): void {
   for (const name of readdirSync(stateDir)) {
     withFile(join(stateDir, name), (fd, head) => {
       const { uid: owner, nlink } = fstatSync(fd);
-      if (owner === 0 && nlink === 1 && SIDECAR_FILE_PATTERN.test(head)) fchownSync(fd, uid, gid);
+      if (owner === 0 && nlink === 1 && ROOT_OWNED_FILE_PATTERN.test(head)) fchownSync(fd, uid, gid);
     });
   }
 }

@@ -29,7 +29,7 @@ export class PeerOffers {
     let canAllEncrypt = this.configured.every((id) => lookUp(peers, id)?.status?.replicationTls !== undefined);
     for (const { id, status, connected } of Object.values(peers)) {
       if (status === null) continue;
-      // An older sidecar reports nothing. A removed one stays among the peers, but is not connected.
+      // A removed node stays among the peers, but is not connected.
       if (status.replicationTls === undefined && connected) canAllEncrypt = false;
       const offer = status.replicationTls ?? "off";
       // A restarted sidecar has not checked its server yet. Keeping the last offer avoids two reconnections.

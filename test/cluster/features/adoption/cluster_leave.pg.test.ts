@@ -36,7 +36,7 @@ import {
 
 async function leave(cluster: TestCluster, id: string, ...extraArgs: string[]) {
   const { code, stdout, stderr } = await quorate(
-    ["leave", id, "-c", cluster.home.config, "-o", "json", "--yes", ...extraArgs],
+    ["uninstall", id, "-c", cluster.home.config, "-o", "json", "--yes", ...extraArgs],
     HEAL_MS,
   );
   const json = stdout === "" ? null : leaveShape.parse(JSON.parse(stdout));
@@ -220,7 +220,7 @@ test("lets only the confirmed last leader leave as primary, and resumes an inter
   expect(dryRun.json, dryRun.stderr).toMatchObject({ ok: true, dry_run: true, as: "primary", kept: [] });
   expect(cluster.postgresOf(leader)).toEqual([]);
   expect(existsSync(join(cluster.node(leader).dataDir, "state", "quorate.state"))).toBe(true);
-  const leaving = spawn(process.execPath, [quorateCommand(), "leave", leader, "-c", cluster.home.config, "--yes"]);
+  const leaving = spawn(process.execPath, [quorateCommand(), "uninstall", leader, "-c", cluster.home.config, "--yes"]);
   const ended = once(leaving, "exit");
   const decided = join(cluster.node(leader).dataDir, "leaving", "decided");
   await waitForValue("leave to record its decision", HEAL_MS, () => (existsSync(decided) ? true : null));

@@ -65,7 +65,7 @@ describe("quorate migrate", NEEDS_DUMP, () => {
     );
     onTestFinished(() => disconnect(openTransaction));
     await openTransaction.query("begin; insert into kinds values (2)");
-    const command = spawn(process.execPath, [quorateCommand(), "move", "verify", "-c", shared().home.config]);
+    const command = spawn(process.execPath, [quorateCommand(), "migrate", "verify", "-c", shared().home.config]);
     onTestFinished(() => void command.kill("SIGKILL"));
     await waitFor("verify to create its slot", HEAL_MS, async () => (await slots()) === "1");
     command.kill("SIGKILL");

@@ -33,7 +33,7 @@ describe("a migration from a managed service without a superuser", NEEDS_DUMP, (
     );
     const uri = `postgresql://boss@${HOST}:${source.port}/`;
     const runMigration = async (...args: readonly string[]) => {
-      const { code, stdout, stderr } = await quorate(["move", ...args, "-c", cluster.home.config], HEAL_MS);
+      const { code, stdout, stderr } = await quorate(["migrate", ...args, "-c", cluster.home.config], HEAL_MS);
       return { code, output: code === 0 ? stdout : stdout + stderr };
     };
     const ports = () => [source.port, ...cluster.plan.nodes.map(({ pgPort }) => pgPort)];
@@ -47,7 +47,7 @@ describe("a migration from a managed service without a superuser", NEEDS_DUMP, (
     ])
       expect(await runMigration(...args)).toMatchObject({ code: 0 });
     const json = async (command: string) => {
-      const { code, stdout } = await quorate(["move", command, "-o", "json", "-c", cluster.home.config], HEAL_MS);
+      const { code, stdout } = await quorate(["migrate", command, "-o", "json", "-c", cluster.home.config], HEAL_MS);
       return { code, ...JSON.parse(stdout) };
     };
     expect(await json("switch")).toMatchObject({ code: 0, ok: true, noWayBack: expect.any(String) });

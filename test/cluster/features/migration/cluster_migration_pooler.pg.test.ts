@@ -39,7 +39,7 @@ async function killRollbackAfterDecision(
   const lock = await connect({ host: HOST, port: source.port, database: "quorate_move" }, LONG_CONNECT_TIMEOUT_MS);
   // A transaction with a lock in this mode does not write, so no slot waits for it.
   await lock.query("begin; lock table quorate_move.door in share mode");
-  const args = [quorateCommand(), "move", "back", "--deadline", "10s", "-c", home.config];
+  const args = [quorateCommand(), "migrate", "back", "--deadline", "10s", "-c", home.config];
   const command = spawn(process.execPath, args, { stdio: "ignore" });
   const writeBlockState = () => query(targetPort, "select state from quorate_move.door", "quorate_move");
   await waitFor(
@@ -67,14 +67,14 @@ describe("clients of a PgBouncer managed by quorate pooler", firstSkip(NEEDS_PGB
     await query(port, "create database shop", "postgres");
     await query(port, "create table held (n int primary key)");
     const runMigration = async (...args: readonly string[]) => {
-      const { code, stderr } = await quorate(["move", ...args, "-c", target.home.config], HEAL_MS);
+      const { code, stderr } = await quorate(["migrate", ...args, "-c", target.home.config], HEAL_MS);
       return code === 0 ? "" : `${code} ${stderr}`;
     };
     onTestFinished(async () => {
       for (const end of ["cancel", "end"]) await runMigration(end);
       await query(await leaderPort(target), "drop database if exists shop with (force)", "postgres");
     });
-    const bouncer = await Bouncer.start(source, "60s", ["--also", await installOtherConfig(target)]);
+    const bouncer = await Bouncer.start(source, "60s", ["--target-config", await installOtherConfig(target)]);
     expect(await runMigration("start", `postgresql://postgres@${HOST}:${port}/`)).toBe("");
     expect(await runMigration("status", "--wait")).toBe("");
     await untilProblem(source, "move_under_way");
@@ -132,7 +132,7 @@ describe("clients of a PgBouncer managed by quorate pooler", firstSkip(NEEDS_PGB
     await source.query("create database shop");
     await source.query("create table held (n int primary key)", "shop");
     const runMigration = async (...args: readonly string[]) => {
-      const { code, stderr } = await quorate(["move", ...args, "-c", target.home.config], HEAL_MS);
+      const { code, stderr } = await quorate(["migrate", ...args, "-c", target.home.config], HEAL_MS);
       return code === 0 ? "" : `${code} ${stderr}`;
     };
     onTestFinished(async () => {

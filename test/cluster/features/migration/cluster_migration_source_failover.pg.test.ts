@@ -50,7 +50,7 @@ describe("a migration whose source is a Quorate cluster", NEEDS_DUMP, () => {
       database,
     );
     const portsOf = ({ plan }: TestCluster) => plan.nodes.map(({ pgPort }) => pgPort);
-    const run = (...args: readonly string[]) => quorate(["move", ...args, "-c", target.home.config], HEAL_MS);
+    const run = (...args: readonly string[]) => quorate(["migrate", ...args, "-c", target.home.config], HEAL_MS);
     const runMigration = async (...args: readonly string[]) => {
       const { code, stdout, stderr } = await run(...args);
       expect(code, `quorate migrate ${args.join(" ")}: ${stdout}${stderr}`).toBe(0);

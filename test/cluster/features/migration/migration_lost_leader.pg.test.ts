@@ -25,7 +25,7 @@ async function startMigration(context: TestContext) {
 async function forceRemove(cluster: TestCluster, id: string): Promise<void> {
   let output = "";
   const isDone = async () => {
-    const { code, stderr } = await quorate(["give-up", id, "--yes", "-c", cluster.home.config], HEAL_MS);
+    const { code, stderr } = await quorate(["force-remove", id, "--yes", "-c", cluster.home.config], HEAL_MS);
     output = stderr;
     return code === 0;
   };
@@ -54,7 +54,7 @@ async function expectResync(cluster: TestCluster, running: RunningMigration): Pr
     report: noop,
   });
   await expect(cutover).rejects.toMatchObject({ code: "subscriber_failover" });
-  await running.expectSuccess("start", "--anew");
+  await running.expectSuccess("start", "--resync");
   await running.expectSuccess("status", "--wait");
 }
 

@@ -36,7 +36,7 @@ test("the last of three nodes leads once the others are force-removed, and they 
     plan: { remaining: [survivor], policy: "majority", lost_with: [lostNodes.sort()] },
   });
   expect(dryRun.plan?.newest).toMatchObject({ node: survivor });
-  const unconfirmed = await quorate(["give-up", ...lostNodes, "-c", cluster.home.config]);
+  const unconfirmed = await quorate(["force-remove", ...lostNodes, "-c", cluster.home.config]);
   expect([unconfirmed.code, errorCode(unconfirmed)]).toEqual([64, "confirmation_required"]);
   expect(await forceRemove(cluster, [leader], "--yes")).toMatchObject({ code: 4, refusal: { missing: [other] } });
   expect(await forceRemove(cluster, lostNodes, "--yes")).toMatchObject({ code: 0, ok: true, leader: survivor });
@@ -74,7 +74,7 @@ function backupPath(cluster: TestCluster, id: string): string {
 
 async function forceRemove(cluster: TestCluster, lostNodes: readonly string[], ...extraArgs: readonly string[]) {
   const { code, stdout, stderr } = await quorate([
-    "give-up",
+    "force-remove",
     ...lostNodes,
     "-c",
     cluster.home.config,

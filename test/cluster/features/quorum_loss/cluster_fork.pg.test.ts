@@ -80,7 +80,7 @@ test("both sides report a fork with one timeline number, and its observer keeps 
   sites.cut("east");
   sites.startRegion("west");
   await untilWestIsBlocked(sites);
-  expect(await sites.commandOn("b1", ["give-up", "a1", "a2", "--yes"])).toMatchObject({ code: 0 });
+  expect(await sites.commandOn("b1", ["force-remove", "a1", "a2", "--yes"])).toMatchObject({ code: 0 });
   const west = await sites.untilLeaderIn("west");
   const surviving = await historyOn(sites, west);
   expect(forked.timeline).toBe(surviving.timeline);

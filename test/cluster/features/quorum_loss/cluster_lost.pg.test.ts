@@ -14,14 +14,14 @@ test("a returned witness lists the commits of which it has the only copy", async
   await regions.cluster.killNodes(["a1", "w1"]);
   regions.startRegion("west");
   await regions.untilStatusIn("west", "the missing quorum", ({ blocked }) => blocked?.code === "not_enough");
-  const removal = await regions.commandOn("b1", ["give-up", "a1", "w1", "--yes"]);
+  const removal = await regions.commandOn("b1", ["force-remove", "a1", "w1", "--yes"]);
   expect(removal.code, removal.stderr).toBe(0);
   await regions.untilLeaderIn("west");
   regions.startRegion("third");
   await regions.untilStatusIn("west", "the witness to return", ({ nodes }) =>
     nodes.some(({ id, reachable }) => id === "w1" && reachable),
   );
-  const { stdout } = await regions.commandOn("b1", ["lost", "-o", "json"]);
+  const { stdout } = await regions.commandOn("b1", ["lost-commits", "-o", "json"]);
   expect(lostShape.parse(JSON.parse(stdout))).toMatchObject({
     complete: false,
     problems: [{ node: "a1", code: "no_response" }],

@@ -14,7 +14,7 @@ import { RegionCluster } from "../regions/harness/regions.js";
 const plan = { detect: "5s" };
 
 async function rejoin(regions: RegionCluster, ...args: readonly string[]) {
-  const { code, stdout, stderr } = await regions.commandOn("b1", ["rejoin", ...args, "-o", "json"]);
+  const { code, stdout, stderr } = await regions.commandOn("b1", ["readmit", ...args, "-o", "json"]);
   const parsed = rejoinShape.safeParse(JSON.parse(stdout || "null"));
   if (!parsed.success) throw new Error(`quorate readmit exited with code ${code}: ${stdout}${stderr}`);
   return { code, ...parsed.data };
@@ -46,7 +46,7 @@ test("one command brings the old region back, with one clone from the other regi
   const policy = { at_least: 2, of: { region: "west" } };
   const planned = east.map((id) => ({ id, steps: ["renew", "join"], old_data: [] }));
   expect(await rejoin(regions, "--dry-run")).toMatchObject({ code: 0, nodes: planned, policy });
-  const unconfirmed = await regions.commandOn("b1", ["rejoin"]);
+  const unconfirmed = await regions.commandOn("b1", ["readmit"]);
   expect([unconfirmed.code, errorCode(unconfirmed)]).toEqual([64, "confirmation_required"]);
 
   const before = east.map((id) => cloneSources(regions, [id]).length);
@@ -77,7 +77,7 @@ test("the command resumes after the returning nodes were killed", async (context
   const { kept, leader } = await regions.forcePromotion();
   await bringEastBack(regions);
 
-  const interrupted = regions.commandOn("b1", ["rejoin", "--yes", "--wait", "1s"]);
+  const interrupted = regions.commandOn("b1", ["readmit", "--yes", "--wait", "1s"]);
   const isCloning = (id: string) => cluster.logEvents(id, "cloning").some(({ data }) => data.leader === leader);
   await waitFor("a clone to begin", HEAL_MS, () => regions.ids("east").some(isCloning));
   await regions.killRegion("east");
@@ -118,16 +118,16 @@ test("a node without readable WAL, and one that only its own file lists, rejoin 
 
   cluster.start(survivor);
   await cluster.untilStatus("the missing quorum", ({ blocked }) => blocked?.code === "not_enough");
-  await succeed(survivor, "give-up", leader, damaged, "--yes");
+  await succeed(survivor, "force-remove", leader, damaged, "--yes");
   for (const id of [damaged, spare]) cluster.start(id);
   for (const id of [damaged, spare])
     await waitFor(`${id} to be notified`, HEAL_MS, () => cluster.logEvents(id, "given_up").length > 0);
 
-  expect(errorCode(await commandOn(survivor, "rejoin", damaged, "--yes"))).toBe("wal_unreadable");
+  expect(errorCode(await commandOn(survivor, "readmit", damaged, "--yes"))).toBe("wal_unreadable");
   expect(cluster.logEvents(damaged, "rejoin_requested")).toEqual([]);
   const results = [
-    await succeed(survivor, "rejoin", damaged, "--allow-unsaved", "--yes"),
-    await succeed(spare, "rejoin", spare, "--yes"),
+    await succeed(survivor, "readmit", damaged, "--allow-unsaved", "--yes"),
+    await succeed(spare, "readmit", spare, "--yes"),
   ];
   const nodes = results.flatMap((json) => rejoinShape.parse(json).nodes);
   expect(nodes).toMatchObject([

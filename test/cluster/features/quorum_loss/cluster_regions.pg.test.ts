@@ -26,7 +26,7 @@ async function run(regions: RegionCluster, id: string, ...args: string[]) {
 }
 
 async function lost(regions: RegionCluster, ...args: string[]) {
-  const { code, json, output } = await run(regions, "b1", "lost", ...args);
+  const { code, json, output } = await run(regions, "b1", "lost-commits", ...args);
   expect(json, output).toMatchObject({ schema: "quorate.lost/1" });
   return { code, json: lostShape.parse(json) };
 }
@@ -88,19 +88,19 @@ async function expectListed(regions: RegionCluster, term: number | null, missing
   expect(json.nodes.map(({ node }) => node).sort()).toEqual(regions.ids("east"));
   for (const { directory } of json.nodes)
     expect(await readdir(join(directory, "wal"))).toContainEqual(expect.stringMatching(/^[0-9A-F]{24}$/));
-  const text = await regions.commandOn("b1", ["lost", "--rows"]);
+  const text = await regions.commandOn("b1", ["lost-commits", "--rows"]);
   expect(text.code).toBe(0);
   expect(text.stdout).toContain(`{"n":"${missing.rows[0]}"}`);
   return { transactions: json.transactions, rows: json.rows };
 }
 
 async function rejoinAndSwitchBack(regions: RegionCluster): Promise<string> {
-  const rejoined = await run(regions, "b1", "rejoin", "--yes");
+  const rejoined = await run(regions, "b1", "readmit", "--yes");
   expect(rejoined, rejoined.output).toMatchObject({ code: 0, json: { remaining: [] } });
   const oldData = rejoinShape.parse(rejoined.json).nodes.flatMap(({ old_data }) => old_data);
   expect(oldData.map((dir) => existsSync(join(dir, "global", "pg_control")))).toEqual([true, true]);
   // `quorate status` does not exit with 0 while old data is kept.
-  expect(await run(regions, "b1", "rejoin", "--discard-old-data", "--yes")).toMatchObject({ code: 0 });
+  expect(await run(regions, "b1", "readmit", "--discard-old-data", "--yes")).toMatchObject({ code: 0 });
   expect(oldData.filter((dir) => existsSync(dir))).toEqual([]);
   expect(await regions.cluster.untilHealthy()).toMatchObject({ ruleset: { regions: { home: "west" } } });
   const switched = await run(regions, "b1", "switchover", "--region", "east");

@@ -67,23 +67,23 @@ test("lost commits survive power failures before, while and after they are saved
   cluster.runCommandsOn("b1");
   await powerCycle(cluster.ids);
 
-  const interrupted = command("lost", "--rows");
+  const interrupted = command("lost-commits", "--rows");
   const isSaving = (id: string) => existsSync(join(cluster.node(id).dataDir, "lost"));
   await waitFor("a node to begin saving its WAL", COMMAND_MS, () => east.some(isSaving));
   await powerCycle(east);
   await interrupted;
 
-  const lost = lostShape.parse(await succeed("lost", "--rows"));
+  const lost = lostShape.parse(await succeed("lost-commits", "--rows"));
   const count = ROUNDS * TRANSACTIONS_PER_ROUND;
   expect(lost).toMatchObject({ complete: true, summary: { transactions: count } });
   const history = (lost.rows ?? []).filter(({ table }) => table === "public.pgbench_history");
   expect(history).toHaveLength(count);
   expect(history.reduce((sum, { values }) => sum + Number(values?.delta), 0)).toBe(balance);
 
-  expect(rejoinShape.parse(await succeed("rejoin", "--yes")).remaining).toEqual([]);
-  await succeed("rejoin", "--discard-old-data", "--yes");
+  expect(rejoinShape.parse(await succeed("readmit", "--yes")).remaining).toEqual([]);
+  await succeed("readmit", "--discard-old-data", "--yes");
   await powerCycle(cluster.ids);
   await cluster.untilHealthy();
   for (const id of cluster.ids) expect(await regions.rowsOn(id)).toEqual(kept);
-  expect(await succeed("lost", "--rows")).toEqual(lost);
+  expect(await succeed("lost-commits", "--rows")).toEqual(lost);
 });

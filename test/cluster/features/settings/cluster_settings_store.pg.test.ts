@@ -97,7 +97,7 @@ describe("cluster-wide settings", () => {
 
     expect((await quorate(["pause", "-c", cluster.home.config])).code).toBe(0);
     await cluster.stopSidecar(successor, "SIGINT");
-    const left = await quorate(["leave", successor, "--yes", "-c", cluster.home.config], HEAL_MS);
+    const left = await quorate(["uninstall", successor, "--yes", "-c", cluster.home.config], HEAL_MS);
     expect(left.code, left.stderr).toBe(0);
     const file = (name: string) => readFile(join(cluster.node(successor).dataDir, "pgdata", name), "utf8");
     expect(await file("pg_hba.conf")).toContain(HBA.join("\n"));

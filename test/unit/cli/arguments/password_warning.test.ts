@@ -9,8 +9,8 @@ vi.mock("../../../../src/features/adoption/command/plan_adoption.js", () => ({
 const run = (...args: string[]) => cli(args, [registerAdopt, leave]);
 
 test.each([
-  ["leave", "--standby", "host=10.0.0.1 user=standby password='open sesame'"],
-  ["leave", "--standby", "postgresql://standby:sesame@10.0.0.1"],
+  ["uninstall", "--standby", "host=10.0.0.1 user=standby password='open sesame'"],
+  ["uninstall", "--standby", "postgresql://standby:sesame@10.0.0.1"],
   ["adopt", "--plan", "host=10.0.0.1 password=sesame"],
   ["adopt", "--plan", "postgresql://boss@10.0.0.1/shop?password=sesame"],
 ])("a password on the command line is accepted with a warning that suggests passfile: %s %s %s", async (...args) => {
@@ -25,13 +25,13 @@ test("there is no warning without a password", async () => {
 });
 
 test("an invalid argument is echoed without its password", async () => {
-  const { code, stderr } = await run("leave", "--standby", '"host=10.0.0.1 password=sesame"');
+  const { code, stderr } = await run("uninstall", "--standby", '"host=10.0.0.1 password=sesame"');
   expect(code).toBe(64);
   expect([errorCode({ stderr }), stderr]).toEqual(["invalid_argument", expect.stringContaining("host=10.0.0.1")]);
   expect(stderr).not.toContain("sesame");
 });
 
-test.each(["leave", "adopt"])("the help of %s has no example with a password", async (command) => {
+test.each(["uninstall", "adopt"])("the help of %s has no example with a password", async (command) => {
   const { stdout } = await run(command, "--help");
   expect(stdout).toContain("passfile=");
   expect(stdout).not.toContain("password=");

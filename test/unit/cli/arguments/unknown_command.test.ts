@@ -110,7 +110,7 @@ test.each(["restart", "reinit", "maintenance"])(
   },
 );
 
-test.each(["remove n3", "cancel", "config diff", "adopt --dry-run", "give-up n3", "reload", "maintenance n3"])(
+test.each(["remove n3", "cancel", "config diff", "adopt --dry-run", "force-remove n3", "reload", "maintenance n3"])(
   "quorate %s contacts no sidecar if --node is unknown",
   async (command) => {
     const { code, stderr } = await runLine(`${command} --node nosuch`);

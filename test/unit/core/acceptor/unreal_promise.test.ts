@@ -1,9 +1,10 @@
 import { expect, test } from "vitest";
 import { TERM_REAL_MAX } from "../../../../src/core/limits.js";
 import type { NodeStatus } from "../../../../src/core/messages/nodes.js";
-import { dropImpossiblePromise, initialDurable } from "../../../../src/core/state/durable.js";
+import { initialDurable } from "../../../../src/core/state/durable.js";
 import type { State } from "../../../../src/core/state/state.js";
 import { step } from "../../../../src/core/step.js";
+import { dropImpossiblePromise } from "../../../../src/sidecar/state_files/migrate.js";
 import { freshState } from "../../sidecar/event_loop/scripted_ports.js";
 import { STATUS } from "../../sidecar/http/fake_view.js";
 

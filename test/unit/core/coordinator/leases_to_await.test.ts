@@ -3,7 +3,6 @@ import { leasesToAwait } from "../../../../src/core/coordinator/leases_to_await.
 import type { RecruitReply, RemainingLease } from "../../../../src/core/messages/nodes.js";
 import type { RulesetRecord } from "../../../../src/core/ruleset/ruleset.js";
 import type { Recruiting } from "../../../../src/core/state/election.js";
-import { POSITION_EMPTY } from "../../../../src/core/wal/position.js";
 
 const RULESET = { policy: "majority", members: [] } as const;
 const NOW_MS = 1000;
@@ -36,7 +35,7 @@ test("ignores the lease once a leader of a later term was established", () => {
   expect(awaited({ n2: answer([leaseWithoutLeader(6n)], []), n3: answer([], decidedUnder(7n, "n1")) })).toEqual([]);
 });
 
-test("waits for the whole lease if no marker identifies the leader or an older version omits the term", () => {
+test("waits for the whole lease if no marker identifies the leader or the term is unknown", () => {
   expect(awaited({ n2: answer([leaseWithoutLeader(8n)], decidedUnder(7n, "n1")) })).toEqual([
     { leader: null, term: 8n, ms: 400 },
   ]);
@@ -59,15 +58,10 @@ test("uses the longest lease of a leader, minus the time since the response", ()
   expect(awaited({ n2: answer([leaseWithoutLeader(7n)], rules), n3: answer([known], rules) })).toEqual([known]);
 });
 
-const position = { timeline: 7n, lsn: 80n };
-
 test.for([
   ["the sidecar that led", {}, false],
   ["a copy or a new incarnation", { fencedUntil: 0n }, true],
   ["a snapshot from before that term", { fencedUntil: 6n }, true],
-  ["the sidecar of 0.7.0 that led", { fencedUntil: undefined, voter: true, position }, false],
-  ["a copy with 0.7.0", { fencedUntil: undefined, voter: false, position }, true],
-  ["an empty node with 0.7.0", { fencedUntil: undefined, voter: true, position: POSITION_EMPTY }, true],
 ] as const)("a reply under the leader's name from %s", ([, reply, isAwaited]) => {
   const lease = { leader: "n1", term: 7n, ms: 450 };
   expect(awaited({ n1: answer([], [], reply), n3: answer([lease], []) })).toEqual(isAwaited ? [lease] : []);

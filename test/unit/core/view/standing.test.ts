@@ -85,7 +85,7 @@ describe.each<Row>([
 
   it("determines the vote in the reply to Recruit and in the status", () => {
     const ctx = nodeWith(durable, postgres);
-    onRecruit(ctx, "c", from, { ...promise, seen: null });
+    onRecruit(ctx, "c", from, { ...promise, seen: null, acceptsUnreplayed: false });
     replyToPendingRecruits(ctx);
     const result = ctx.after.find((effect) => effect.kind === "answer_recruit")?.result;
     for (const reported of [result?.ok ? result.answer : null, statusOf(ctx.state())]) {

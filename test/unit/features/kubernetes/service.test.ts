@@ -122,27 +122,9 @@ test("all volumes count as lost only if every data node is reachable and no node
   expect(areAllEmpty({ n2: {}, unlisted: hasData })).toBe(false);
 });
 
-test("a peer with another version of Quorate is detected", () => {
-  const fresh = freshState();
-  const state = { ...fresh, config: { ...fresh.config, quorateVersion: "0.7.0" } };
-  const own = statusOf(state);
-  const hasOneVersion = (quorateVersion: string) => {
-    const n2 = { id: "n2", connected: true, seen: null, status: { ...own, facts: { ...own.facts, quorateVersion } } };
-    const withPeer = { ...state, volatile: { ...state.volatile, peers: { n2 } } } as unknown as State;
-    return nodeStateOf(withPeer, "primary", CONFIG).hasOneVersion;
-  };
-  expect(["0.7.0", "0.6.0"].map(hasOneVersion)).toEqual([true, false]);
-});
-
-test("reports the unreachable nodes, and a data node that would not maintain the poolers' Service", () => {
+test("reports the unreachable nodes", () => {
   const state = freshState();
-  const own = statusOf(state);
-  const withPeer = (quorateVersion: string, more = {}) => {
-    const status = { ...own, ...more, facts: { ...own.facts, quorateVersion } };
-    const peers = { n2: { id: "n2", connected: true, seen: null, status } };
-    return nodeStateOf({ ...state, volatile: { ...state.volatile, peers } } as unknown as State, "primary", CONFIG);
-  };
-  const isOlder = (version: string) => withPeer(version).hasOlderSuccessor;
-  expect(["0.7.0", "0.8.0-dev", "0.10.0", "1.0.0"].map(isOlder)).toEqual([true, false, false, false]);
-  expect(withPeer("0.7.0", { witness: {} })).toMatchObject({ hasOlderSuccessor: false, unreachable: ["n3"] });
+  const peers = { n2: { id: "n2", connected: true, seen: null, status: statusOf(state) } };
+  const withPeer = { ...state, volatile: { ...state.volatile, peers } } as unknown as State;
+  expect(nodeStateOf(withPeer, "primary", CONFIG).unreachable).toEqual(["n3"]);
 });

@@ -136,7 +136,7 @@ async function cluster(status = SURVIVOR_STATUS) {
 }
 
 const run = (typed: string | null, ...args: string[]) =>
-  cli(["give-up", ...args], [registerForceRemove], {}, { prompter: answering(typed) });
+  cli(["force-remove", ...args], [registerForceRemove], {}, { prompter: answering(typed) });
 
 describe("quorate force-remove", () => {
   test("does nothing until the user retypes the node names", async () => {

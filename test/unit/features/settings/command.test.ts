@@ -167,11 +167,6 @@ describe("a script may retry", () => {
     expect(shown).toMatchObject({ version: 1, document: { settings: FIRST }, warnings: [expect.any(String)] });
   });
 
-  test("if the leader runs an older version", async () => {
-    const { code, json } = await (await FakeSettingsCluster.start((id) => (id === "n1" ? null : "{}"))).change(QUICK);
-    expect([code, json.refusal]).toMatchObject([4, { code: "older_sidecars", missing: ["n1"] }]);
-  });
-
   test("if a node could not validate", async () => {
     const cluster = await optedIn();
     cluster.validations = [validation("n2", { refusals: [{ setting: "", code: "not_validated", message: "reset" }] })];

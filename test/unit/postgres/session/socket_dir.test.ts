@@ -6,7 +6,6 @@ import { join } from "node:path";
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { chooseOsUser, type OsUser } from "../../../../src/platform/process/os_user.js";
 import {
-  checkSocketDir,
   clearSockets,
   holdSocket,
   makeSocketDir,
@@ -45,9 +44,6 @@ describe("socket directory", () => {
     await mkdir(socketDirFor(root));
     await chmod(socketDirFor(root), 0o755);
     await expect(makeSocketDir(root, user)).rejects.toMatchObject({ code: "socket_directory_not_private" });
-    await expect(checkSocketDir(socketDirFor(root), user)).rejects.toMatchObject({
-      code: "socket_directory_not_private",
-    });
     await rm(socketDirFor(root), { recursive: true });
     await mkdir(join(root, "elsewhere"), { mode: 0o700 });
     await symlink(join(root, "elsewhere"), socketDirFor(root));

@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { readWatchdogPids } from "../../../../src/postgres/watchdog_files/pid_file.js";
 import { ProofFile } from "../../../../src/postgres/watchdog_files/proof_file.js";
 import { portMarkerPath } from "../../../../src/sidecar/node/http_port.js";
-import { OLD_READY_NAME } from "../../../../src/supervision/failsafe/names.js";
+import { READY_NAME } from "../../../../src/supervision/failsafe/names.js";
 import { tempDir } from "../../../support/temp_dir.js";
 
 const PROCESS = { pid: 42, startTicks: "777" };
@@ -31,8 +31,5 @@ test("the processes of a released sidecar are found under the same names", async
   const stateDir = await tempDir();
   await writeFile(join(stateDir, "fuse.json"), '[{"pid":42,"startTicks":"777"}]\n');
   expect(await readWatchdogPids(stateDir)).toEqual([PROCESS]);
-  expect([portMarkerPath({ data_dir: "/d" }), OLD_READY_NAME]).toEqual([
-    "/d/state/restart_responder",
-    "quorate-failsaf",
-  ]);
+  expect([portMarkerPath({ data_dir: "/d" }), READY_NAME]).toEqual(["/d/state/restart_responder", "quorate-lease"]);
 });

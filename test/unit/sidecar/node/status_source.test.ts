@@ -32,7 +32,7 @@ const RECRUIT = {
   kind: "recruit",
   call: "c1",
   from: { node: "n2", incarnation: "n2-a", systemIdentifier: null },
-  request: { term: 5n, attempt: { node: "n2", nonce: "x" }, seen: null },
+  request: { term: 5n, attempt: { node: "n2", nonce: "x" }, seen: null, acceptsUnreplayed: false },
 } as const;
 
 describe("status from the main loop", () => {

@@ -1,13 +1,12 @@
 import { spawn } from "node:child_process";
 import { expect, onTestFinished, test } from "vitest";
 import { readProcess } from "../../../../src/platform/process/proc_table.js";
-import { namedBashScript, setProcessName } from "../../../../src/platform/process/process_name.js";
-import { announceReady, isReadyFailsafe } from "../../../../src/supervision/failsafe/names.js";
+import { namedBashScript } from "../../../../src/platform/process/process_name.js";
+import { isReadyFailsafe } from "../../../../src/supervision/failsafe/names.js";
 import { NEEDS_LINUX } from "../../../support/runner/skip.js";
 
 const POLL = { timeout: 20_000, interval: 20 };
 const DATA_DIR = `/nowhere/${process.pid}/pgdata`;
-const ownName = () => readProcess(process.pid)?.name;
 
 /** Starts a process with the name and command line of a failsafe process. */
 async function startAs(name: string, argv0: string, dataDir = DATA_DIR) {
@@ -19,34 +18,8 @@ async function startAs(name: string, argv0: string, dataDir = DATA_DIR) {
   return { pid, kill: () => child.kill("SIGKILL") };
 }
 
-function announce(): Promise<void> {
-  const name = ownName() ?? "";
-  onTestFinished(() => setProcessName(name));
-  return announceReady(DATA_DIR);
-}
-
-test.for(["quorate-failsaf", "quorate-start"])(
-  "keeps the name that 0.7.0 waits for until its process %s has exited",
-  NEEDS_LINUX,
-  async (name) => {
-    const old = await startAs(name, process.execPath);
-    await announce();
-    expect(ownName()).toBe("quorate-failsaf");
-    old.kill();
-    await expect.poll(ownName, POLL).toBe("quorate-lease");
-  },
-);
-
-test("takes its name at once beside this version, and beside 0.7.0 on another node", NEEDS_LINUX, async () => {
-  await startAs("quorate-failsaf", "quorate-lease");
-  await startAs("quorate-failsaf", process.execPath, "/another/pgdata");
-  await announce();
-  expect(ownName()).toBe("quorate-lease");
-});
-
 test.for([
   ["quorate-lease", DATA_DIR, true],
-  ["quorate-failsaf", DATA_DIR, true],
   ["quorate-start", DATA_DIR, false],
   ["quorate-lease", "/another/pgdata", false],
 ] as const)("whether a successor named %s is ready (case %$)", NEEDS_LINUX, async ([name, dataDir, isReady]) => {

@@ -45,7 +45,7 @@ quorate_pgbouncer_tls_settings:
 # These settings apply to all servers, so they could lock out the clients of a PgBouncer that is already in use.
 quorate_pgbouncer_verifies: >-
   {{ not quorate_host.pooler.running and not quorate_host.pooler.has_server_settings
-     and quorate_pooler_options | join(' ') is not search('--from|--target-config|--also')
+     and quorate_pooler_options | join(' ') is not search('--from|--target-config')
      and quorate_config.postgres | default({}) | to_json is not search('"ssl(_cert_file)?"|hostnossl') }}
 # Clients may depend on the parameters that pgbouncer.ini already lists.
 quorate_pgbouncer_ignored: >-

@@ -24,7 +24,7 @@ export async function notifyPeers(
       if (!reply.result.stored) outdated.push(peer.id);
       return;
     }
-    const reason = reply.ok ? "unrecognized response" : reply.unimplemented ? "it is older than 0.4.0" : reply.reason;
+    const reason = reply.ok ? "unrecognized response" : reply.reason;
     warn(
       `warning: could not notify the sidecar of ${peer.id}: ${reason}. Hint: do not run quorate resume or quorate ` +
         "failover, which could elect a second primary.",

@@ -16,7 +16,6 @@ import {
   type PlanOptions,
   type RejoinPlan,
   type ReturningNode,
-  refuseOlder,
   stepsOf,
 } from "../../decide/rejoin.js";
 import { askLeader, askNode } from "./requests.js";
@@ -27,7 +26,6 @@ export async function planRejoin(
   options: PlanOptions,
 ): Promise<RejoinPlan | Refusal> {
   const asked = await askNode(cluster, leader, { action: "inspect_cluster" });
-  if (asked.state === null && asked.isOlder) return refuseOlder([leader.id]);
   if (asked.state?.cluster == null) {
     const reason = `could not inspect leader ${leader.id}: ${asked.state === null ? asked.reason : "empty response"}`;
     return newRefusal("leader_silent", reason, "check quorate status, then retry", [leader.id]);
@@ -42,10 +40,6 @@ export async function planRejoin(
       .filter(options.nodes.length > 0 ? isNamed : isConcerned)
       .map(async (node) => ({ node, reply: await askNode(cluster, node, inspect) })),
   );
-  const older = replies
-    .filter(({ node, reply }) => reply.state === null && reply.isOlder && (isNamed(node) || removed.includes(node.id)))
-    .map(({ node }) => node.id);
-  if (older.length > 0) return refuseOlder(older);
   const nodes: ReturningNode[] = [];
   for (const { node, reply } of replies) {
     const standing = { isRemoved: removed.includes(node.id), isMember: isMember(status, node.id) };

@@ -14,8 +14,7 @@ const DEADLINE_MS = 120_000;
 /** Deleting takes one system call per file. */
 const DISCARD_DEADLINE_MS = 3_600_000;
 
-export type RejoinReply =
-  { readonly state: RejoinStateJson } | { readonly state: null; readonly reason: string; readonly isOlder: boolean };
+export type RejoinReply = { readonly state: RejoinStateJson } | { readonly state: null; readonly reason: string };
 
 /** Returns the error instead of throwing it, because nodes are expected to be down or restarting. */
 export async function askNode(cluster: Cluster, node: NodeConfig, body: RejoinRequest): Promise<RejoinReply> {
@@ -24,7 +23,7 @@ export async function askNode(cluster: Cluster, node: NodeConfig, body: RejoinRe
     return { state: await sendJsonRequest(cluster, node, REJOIN_RPC, body, { expected: "state", deadlineMs }) };
   } catch (error) {
     if (!(error instanceof CommandFailed)) throw error;
-    return { state: null, reason: error.message, isOlder: error.code === "old_sidecar" };
+    return { state: null, reason: error.message };
   }
 }
 

@@ -15,7 +15,7 @@ import { findTraceOfOtherCluster } from "./former_cluster.js";
 
 const POLL_MS = 2_000;
 const LISTING_MS = 10_000;
-const IF_LOST = "If the original is lost for good, add --assume-lost (since Quorate 0.7.0)";
+const IF_LOST = "If the original is lost for good, add --assume-lost";
 
 export async function checkDataIsOwn({ config, node, environment }: NodeContext, assumesLost: boolean) {
   if (await isUnfinishedCopy(environment.dataDir)) {

@@ -224,9 +224,7 @@ async function comparePeers({ context, start, self, verifies }: Planning, own: O
   const compared = await Promise.all(others.map(compare));
   const responding = others.flatMap((node): RespondingNode[] => {
     const [status, report = null] = [connectedStatus(node), reports.find((each) => each.node === node.id)];
-    return status === null && report === null
-      ? []
-      : [{ id: node.id, report, version: status?.facts.quorateVersion ?? null }];
+    return status === null && report === null ? [] : [{ id: node.id, report }];
   });
   const used = furthest(compared.flatMap(({ ahead }) => ahead ?? []));
   const sources = compared.map(

@@ -174,7 +174,7 @@ export class LastCopyService {
     return this.progress();
   }
 
-  /** Sidecars before 0.6.0 accept their removal only from a member, so a member stays one unless that is ambiguous. */
+  /** A member stays one unless that is ambiguous. */
   private chooseIncarnation(): string {
     const { core, environment, node } = this.context;
     if (environment.inactive !== null) return environment.inactive.incarnation ?? newIdentity();

@@ -50,7 +50,7 @@ export async function leaveAndStart(cluster: TestCluster, leader: string): Promi
   expect(await runJson(cluster, "pause")).toMatchObject({ code: 0 });
   await cluster.stopSidecar(leader, "SIGTERM");
   await waitFor("PostgreSQL to exit", HEAL_MS, () => cluster.postgresOf(leader).length === 0);
-  const { code, stdout, stderr } = await runJson(cluster, "leave", leader, "--yes");
+  const { code, stdout, stderr } = await runJson(cluster, "uninstall", leader, "--yes");
   expect(code, stdout + stderr).toBe(0);
   const { next_steps } = leaveShape.parse(JSON.parse(stdout));
   const [, start = "no command"] = /sudo -u \S+ (.+ start)$/m.exec(next_steps.join("\n")) ?? [];

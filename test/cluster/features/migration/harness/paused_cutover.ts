@@ -36,7 +36,7 @@ export async function pauseCutoverAt(
   onTestFinished(() => disconnect(lock));
   // This lock mode assigns no transaction ID, so the creation of a slot does not wait for it.
   await lock.query(`begin; lock table ${NEXT_WRITE[point]} in share mode`);
-  const args = [quorateCommand(), "move", "switch", "--deadline", deadline, "-o", "json", "-c", target.home.config];
+  const args = [quorateCommand(), "migrate", "switch", "--deadline", deadline, "-o", "json", "-c", target.home.config];
   const command = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "pipe"] });
   onTestFinished(() => void command.kill("SIGKILL"));
   let output = "";

@@ -96,7 +96,7 @@ export class RunningMigration {
       network.cut = false;
       await application.end();
       // Only one of the two applies to the current phase.
-      for (const end of ["cancel", "end"]) await quorate(["move", end, "-c", cluster.home.config], HEAL_MS);
+      for (const end of ["cancel", "end"]) await quorate(["migrate", end, "-c", cluster.home.config], HEAL_MS);
       await cluster.queryValue(await cluster.untilLeader(), "drop database if exists shop with (force)");
       await network.close();
     });
@@ -118,7 +118,7 @@ export class RunningMigration {
   }
 
   run(...args: readonly string[]): Promise<CommandResult> {
-    return quorate(["move", ...args, "-c", this.cluster.home.config], HEAL_MS);
+    return quorate(["migrate", ...args, "-c", this.cluster.home.config], HEAL_MS);
   }
 
   async expectSuccess(...args: readonly string[]): Promise<void> {

@@ -53,7 +53,7 @@ async function installConfig(cluster: TestCluster, directory: string, user: OsUs
 /** The TLS settings of `quorate config pgbouncer`, with the steps for a migration: docs/operations/online-migration.md */
 async function verifyingSettings(cluster: TestCluster, directory: string, args: readonly string[]): Promise<string> {
   if (!cluster.plan.tls || args.includes("--from")) return "";
-  const other = args.includes("--also") ? args[args.indexOf("--also") + 1] : undefined;
+  const other = args.includes("--target-config") ? args[args.indexOf("--target-config") + 1] : undefined;
   const files = [join(cluster.home.dir, TLS_DIR), ...(other === undefined ? [] : [join(dirname(other), "tls")])];
   const authorities = await Promise.all(files.map((dir) => readFile(tlsPathsIn(dir).ca, "utf8")));
   const caFile = join(directory, "servers.crt");
@@ -62,7 +62,7 @@ async function verifyingSettings(cluster: TestCluster, directory: string, args: 
   return `${iniLines(serverTlsSettings(caFile)).join("\n")}\n`;
 }
 
-/** Returns the file for `--also`. */
+/** Returns the file for `--target-config`. */
 export async function installOtherConfig(cluster: TestCluster): Promise<string> {
   const directory = join(cluster.home.dir, "other_pooler");
   await mkdir(directory, { recursive: true });

@@ -195,7 +195,7 @@ export class RegionCluster {
       nodes.every(({ id, reachable }) => reachable !== east.includes(id)) &&
       nodes.every(({ id, postgres }) => !this.ids("west").includes(id) || postgres === "running");
     await this.untilStatusIn("west", "the loss of the east", isLost);
-    const args = ["give-up", ...east, "--yes", "-o", "json", ...extraArgs];
+    const args = ["force-remove", ...east, "--yes", "-o", "json", ...extraArgs];
     const { code, stdout, stderr } = await this.commandOn("b1", args);
     expect(code, `${stdout}${stderr}`).toBe(0);
     return { leader: await this.untilLeaderIn("west"), output: JSON.parse(stdout) as Record<string, unknown> };

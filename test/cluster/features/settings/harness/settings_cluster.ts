@@ -74,20 +74,20 @@ export class FakeSettingsCluster {
 
   /**
    * The operator's file has no settings.
-   * @param settingsOf the `postgres.settings` of each sidecar's file, or null for a sidecar of an older version.
+   * @param settingsOf the `postgres.settings` of each sidecar's file.
    */
-  static async start(settingsOf: (id: string) => string | null = () => "{ work_mem: 4MB }") {
+  static async start(settingsOf: (id: string) => string = () => "{ work_mem: 4MB }") {
     const { file, serve } = await servedCluster();
     keepConnections();
     const cluster = new FakeSettingsCluster(file);
     for (const id of IDS) {
-      const text = `${await readFile(file, "utf8")}postgres: { settings: ${settingsOf(id) ?? "{}"} }\n`;
+      const text = `${await readFile(file, "utf8")}postgres: { settings: ${settingsOf(id)} }\n`;
       const loaded = await loadConfig({ file, text, env: {}, secrets: "skip" });
       if (loaded.kind === "refused") throw new Error(JSON.stringify(loaded));
       const configuration = () => configurationText(loaded.config, id, { atMs: Date.now() + 1000, failed: null });
       const handlers = { snapshot: () => cluster.status(), configuration };
       const rpcs = [handleRpc(RESOURCES_RPC, async () => cluster.resources(id))];
-      await serve(id, settingsOf(id) === null ? handlers : { ...handlers, rpcs, settings: cluster.service(id) });
+      await serve(id, { ...handlers, rpcs, settings: cluster.service(id) });
     }
     return cluster;
   }

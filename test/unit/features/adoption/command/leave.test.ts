@@ -24,7 +24,7 @@ async function cluster(status: StatusJson, confirms: boolean | null = true) {
     return { left: { timeline: 4n, kept: ["/data/pg_hba.conf.kept-1"], next: ["start Postgres"] }, refusal: null };
   };
   const prompter = answering(confirms);
-  const run = (...args: string[]) => cli(["leave", ...args, "-c", file], [registerLeave(leave)], {}, { prompter });
+  const run = (...args: string[]) => cli(["uninstall", ...args, "-c", file], [registerLeave(leave)], {}, { prompter });
   return { run, requests };
 }
 
@@ -76,7 +76,7 @@ test("a witness cannot be converted to a standalone server", async () => {
   const nodes = "{ n1: { host: 10.0.0.1 }, n2: { host: 10.0.0.2 }, n3: { host: 10.0.0.3, witness: true } }";
   await writeFile(file, `cluster: shop\nnodes: ${nodes}\npolicy: majority\ninsecure: true\n`);
   const leave = () => Promise.reject(new Error("unexpected call of leave"));
-  const { code, stderr } = await cli(["leave", "n3", "--yes", "-c", file], [registerLeave(leave)]);
+  const { code, stderr } = await cli(["uninstall", "n3", "--yes", "-c", file], [registerLeave(leave)]);
   expect([code, errorCode({ stderr })]).toEqual([4, "node_is_witness"]);
 });
 

@@ -9,7 +9,6 @@ function standby(node: string): Standby {
     node,
     voter: true,
     room: { freeBytes: Number(node.at(-1)), lacking: false },
-    facts: { quorateVersion: node.startsWith("old") ? "0.4.0" : "0.10.0" },
     ...(node === "w9" ? { witness: { from: null } } : {}),
   };
 }
@@ -19,7 +18,6 @@ test.for([
   ["n1 n2 n3", "n2 observer1", "observer1"],
   ["n1 n2 n3", "", ""],
   ["n1 n2 n3 n4 n5", "n2 n3 n4", "n4 n3 n2"],
-  ["n1 n2 old3", "n2 old3", "n2"],
   ["n1 n2 w9", "n2 w9", "n2"],
   ["n1 n2 w9", "n2", ""],
   ["n1 n2 w9", "w9", ""],

@@ -193,13 +193,6 @@ describe("the poolers' Service", () => {
     expect(routes().selects).toBe(true);
   });
 
-  test("gets its selector back when an older sidecar could become the leader", async () => {
-    const { routes, leader } = await withLostPooler();
-    leader.node.state = { ...PRIMARY, hasOlderSuccessor: true };
-    await leader.pass();
-    expect(routes().selects).toBe(true);
-  });
-
   test("gets its selector back when the list of pods is deleted, which is reported", async () => {
     const { mock, routes, leader } = await withLostPooler();
     mock.delete("endpoints", "pg-pooler-pods");
@@ -264,7 +257,7 @@ describe("the poolers' Service", () => {
     const { pods, adapterOf, warnings } = await withPoolers();
     const adapter = await adapterOf(0);
     const reported = () => warnings.map(({ code, text }) => [code, text.match(/\bp\d/g)]);
-    adapter.update({ ...PRIMARY, hasOneVersion: true });
+    adapter.update(PRIMARY);
     pods.stop(1);
     await expect.poll(reported).toEqual([["kubernetes_pooler_unreachable", ["p1"]]]);
     pods.stop(0, 2);
@@ -273,7 +266,7 @@ describe("the poolers' Service", () => {
     await expect.poll(reported).toEqual([]);
     pods.stop(1);
     await expect.poll(reported).toHaveLength(1);
-    adapter.update({ ...REPLICA, hasOneVersion: true });
+    adapter.update(REPLICA);
     await expect.poll(reported).toEqual([]);
   });
 

@@ -3,7 +3,7 @@ import { EXIT } from "../../../../../src/admin_client/errors.js";
 import { registerRejoin } from "../../../../../src/features/quorum_loss/command.js";
 import { cli, errorCode } from "../../../cli/cli_run.js";
 
-const rejoin = (...args: string[]) => cli(["rejoin", "--allow-unsaved", "--yes", ...args], [registerRejoin]);
+const rejoin = (...args: string[]) => cli(["readmit", "--allow-unsaved", "--yes", ...args], [registerRejoin]);
 
 test("--allow-unsaved applies only to named nodes", async () => {
   const run = await rejoin();

@@ -9,7 +9,7 @@ const KEPT: SourceJson = { name: "n1", kind: "data", use: "kept", end: at("0/50"
 const OTHER: SourceJson = { ...KEPT, name: "n2", use: "unavailable", end: null, detail: "failed" };
 
 function codeFor(other: NodeReport | null, sources = [KEPT, OTHER]) {
-  return findUnreadSource(report("0/50"), sources, [{ id: "n2", report: other, version: null }])?.code;
+  return findUnreadSource(report("0/50"), sources, [{ id: "n2", report: other }])?.code;
 }
 
 test.for([

@@ -98,13 +98,11 @@ describe("the plan of a commit", () => {
     expect(plan("commit", [empty("n1"), node("n2")])).toMatchObject({ plan: { discarded: expect.any(Object) } });
   });
 
-  test("is refused without a copy, with different copies, and with an older sidecar", () => {
+  test("is refused without a copy, and with different copies", () => {
     const differing = [node("n1"), node("n2", { copy: { ...COPY, id: "b2" } })];
-    const older = { id: "n4", state: null, reason: "unimplemented", isOlder: true };
     expect(plan("commit", states, "n3")).toMatchObject({ refusal: { code: "no_restored_copy" } });
     expect(plan("commit", differing)).toMatchObject({ refusal: { code: "copies_differ" } });
     expect(plan("commit", differing, "n2")).toMatchObject({ plan: { source: { id: "b2" } } });
-    expect(plan("commit", states, undefined, [older])).toMatchObject({ refusal: { missing: ["n4"] } });
   });
 });
 

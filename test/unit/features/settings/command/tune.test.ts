@@ -41,13 +41,11 @@ test("changes nothing without a confirmation", async () => {
   expect([(await cluster.text(["tune"])).code, cluster.versions]).toEqual([64, []]);
 });
 
-test("refuses, and names the nodes, if one that may lead is too old, does not report or is too small", async () => {
-  const older = await FakeSettingsCluster.start((id) => (id === "n1" ? "{}" : null));
+test("refuses, and names the nodes, if one that may lead does not report or is too small", async () => {
   const refusal = async (cluster: FakeSettingsCluster) => {
     const { code, json } = await cluster.change(["tune"]);
     return [code, json.refusal?.code, json.refusal?.missing, cluster.versions];
   };
-  expect(await refusal(older)).toEqual([4, "older_sidecars", ["n2", "n3"], []]);
   const cluster = await FakeSettingsCluster.start();
   failOn(cluster, "n3");
   // As in maintenance mode.
