@@ -53,7 +53,7 @@ services:
       context: .
       dockerfile: deploy/docker/Dockerfile
       # Existing volumes need the major version that created them. For another, put POSTGRES=18 in .env before the first start.
-      # To upgrade them, see docs/operations/major-upgrade-containers.md
+      # To upgrade them, see docs/operations/major-upgrade.md#kubernetes-and-docker
       args: { POSTGRES: "${POSTGRES:-15}", UPGRADE_FROM: "${UPGRADE_FROM:-}", EXTRA_PACKAGES: "${EXTRA_PACKAGES:-}" }
     user: root
     entrypoint: ["sh", "/certificates.sh"]

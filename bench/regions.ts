@@ -11,7 +11,7 @@ import { describeRound, missedTargets, type Results, renderResults } from "./reg
 import { Sites } from "./regions/sites.js";
 import { createBridge } from "./rto/network.js";
 
-/** Measures the examples in deploy/examples/regions with 40 ms between the regions: design/testing.md#regions */
+/** Measures the examples in deploy/examples/regions with 40 ms between the regions: design/testing.md#benchmarks */
 
 const TOPOLOGIES: readonly Topology[] = ["A", "B", "C"];
 

@@ -9,7 +9,7 @@ import { choicesFlag, flag, integerFlag } from "./options.js";
 import { measureRestart, RESTARTS, type Restart, type RestartRound } from "./restart_round.js";
 import { mean, quantile, rounded } from "./statistics.js";
 
-/** Measures the recovery after nodes are killed and restarted: docs/reference/benchmarks.md#restart-after-a-crash */
+/** Measures the recovery after nodes are killed and restarted: design/testing.md#benchmarks */
 
 /** No checkpoint shortens the crash recovery. */
 const SETTINGS = { max_wal_size: "4GB", checkpoint_timeout: "60min" };

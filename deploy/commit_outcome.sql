@@ -1,4 +1,4 @@
--- The outcome of an interrupted COMMIT, for PostgreSQL 15 to 19: docs/connecting/commit-outcome.md
+-- The outcome of an interrupted COMMIT, for PostgreSQL 15 to 19: docs/connecting/connection-strings.md#outcome-of-an-interrupted-commit
 -- Why the answers are final: design/commits.md#commit-outcome
 --
 -- Install once per database, on the primary, as a superuser:

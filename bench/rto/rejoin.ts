@@ -1,4 +1,4 @@
-/** Measures how a former primary rejoins: design/testing.md#rejoin-of-a-former-primary */
+/** Measures how a former primary rejoins: docs/reference/benchmarks.md#rejoin-of-a-former-primary */
 import { join } from "node:path";
 import { until } from "../../src/local_cluster/waiting.js";
 import { errorMessage } from "../../src/platform/errors.js";

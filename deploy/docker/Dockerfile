@@ -3,8 +3,8 @@
 #   docker build -f deploy/docker/Dockerfile -t quorate:VERSION-pg18 .
 #
 # --build-arg POSTGRES=15 selects the major version of PostgreSQL, which must match the data in existing volumes.
-# --build-arg UPGRADE_FROM="15 16" adds older versions, for `quorate upgrade`: docs/operations/major-upgrade-containers.md
-# --build-arg EXTRA_PACKAGES="postgresql-18-pgvector postgresql-18-cron" adds extensions: docs/operations/extensions.md
+# --build-arg UPGRADE_FROM="15 16" adds older versions, for `quorate upgrade`: docs/operations/major-upgrade.md#kubernetes-and-docker
+# --build-arg EXTRA_PACKAGES="postgresql-18-pgvector postgresql-18-cron" adds extensions: docs/operations/parameters.md#extensions
 # The base stays on Debian 12, because another glibc may sort text differently, which would corrupt existing indexes.
 ARG BASE=node:26-bookworm-slim
 ARG POSTGRES=18

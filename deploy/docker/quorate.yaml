@@ -4,7 +4,7 @@ nodes:
   n1: { host: n1, labels: { zone: a } }
   n2: { host: n2, labels: { zone: b } }
   n3: { host: n3, labels: { zone: c } }
-  # To make n3 a witness, which stores only recent WAL (docs/concepts/witness.md), use this line instead:
+  # To make n3 a witness, which stores only recent WAL (docs/concepts/durability.md#witness-nodes), use this line instead:
   # n3: { host: n3, labels: { zone: c }, witness: true }
 policy: majority
 tls: { ca: tls/ca.crt, cert: tls/tls.crt, key: tls/tls.key }

@@ -277,7 +277,7 @@ function detailFields(config: ClusterConfig): [string, string][] {
     ["heartbeat", `${t.heartbeat_ms} ms`],
     [
       "restart",
-      `other nodes wait ${t.away_ms} ms for a planned sidecar restart; after a sidecar crash, PostgreSQL is ` +
+      `other nodes wait ${t.away_ms} ms for a planned sidecar restart; after a sidecar crash, a primary without a lease is ` +
         `fenced within ${Math.max(t.fuse_ms, t.lease_ms + t.suspend_limit_ms)} ms`,
     ],
     [

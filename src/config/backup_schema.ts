@@ -138,7 +138,7 @@ const schedule = z.strictObject(
     incremental: key(cron, "When to take an incremental backup. Not available with `tool: command`.", {
       value: DEFAULT_SCHEDULE.incremental,
     }),
-    verify: key(cron, "When to test a restore of the newest backup, as `quorate backup verify` does. Since 0.5.0.", {
+    verify: key(cron, "When to test a restore of the newest backup, as `quorate backup verify` does.", {
       value: "off",
     }),
   },
@@ -196,7 +196,7 @@ export const backup = z.strictObject(
     replicas: key(booleanKey("replicas"), "Builds replicas from the repository where possible.", { value: true }),
     second: key(
       second,
-      "A second pgBackRest repository, which also receives all WAL. It shares only `stanza` and `replicas` with the first. Since 0.4.0.",
+      "A second pgBackRest repository, which also receives all WAL. It shares only `stanza` and `replicas` with the first.",
     ),
   },
   SECTION_ERROR,

@@ -154,7 +154,7 @@ const postgres = z.strictObject(
     ),
     prewarm_rate: key(
       size(PREWARM_RATE),
-      "Maximum rate per second at which a standby that may lead reads the primary's hot pages from its own disk into the kernel's cache. A read counts as at least 32 kB, so the default allows about 1,000 IOPS. Since 0.6.0.",
+      "Maximum rate per second at which a standby that may lead reads the primary's hot pages from its own disk into the kernel's cache. A read counts as at least 32 kB, so the default allows about 1,000 IOPS.",
       { value: "32MB" },
     ),
     superuser: key(role("superuser", "postgres"), "The PostgreSQL superuser."),
@@ -270,7 +270,7 @@ const perNode = {
         ),
         suspend_limit: key(
           suspendLimit,
-          "How long a primary without a lease stays suspended, with its sessions open, before it is fenced. Followers wait as long for a leader whose sidecar alone is silent. Use the same value on all nodes. `0s` fences at once. Since 0.5.0.",
+          "How long a primary without a lease stays suspended, with its sessions open, before it is fenced. Followers wait as long for a leader whose sidecar alone is silent. Use the same value on all nodes. `0s` fences at once.",
           { text: "4 × `detect`" },
         ),
       },

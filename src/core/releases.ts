@@ -3,7 +3,8 @@
 /** The version of a sidecar that reports none. */
 export const UNREPORTED_VERSION = "0.1.0";
 
-export const UPGRADE_HINT = "upgrade every node to Quorate 0.8.0 first: see docs/operations/minor-upgrades.md";
+export const UPGRADE_HINT =
+  "upgrade every node to Quorate 0.8.0 first: see docs/operations/minor-upgrades.md#releases-before-080";
 
 /** Such a sidecar is treated as unreachable. */
 export function isUnsupportedVersion(version: string): boolean {

@@ -1,4 +1,4 @@
-/** Validated JSON files. design/code-layout.md lists what happens if each of them is damaged. */
+/** Validated JSON files. design/formats.md lists what happens if each of them is damaged. */
 import { createHash } from "node:crypto";
 import type { ZodType } from "zod";
 import { type DurableFile, writeFileDurably } from "./durable_files.js";

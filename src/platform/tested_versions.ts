@@ -1,4 +1,4 @@
-/** The versions of other programs that Quorate has been run with: docs/installation/requirements.md#versions */
+/** The versions of other programs that Quorate has been run with: docs/installation/hosts.md#versions */
 
 /** The newest release series of each. Its later patch releases count as tested. */
 export const NEWEST_TESTED = { "Node.js": "26", PgBouncer: "1.25", pgBackRest: "2.60" } as const;

@@ -42,7 +42,7 @@ export const PARAMETER_REASONS: Readonly<Record<string, string>> = {
   restart_after_crash: "An automatic restart would expose commits without a quorum. The sidecar restarts the server.",
   restore_command: "An archive may contain WAL that never had a quorum.",
   shared_preload_libraries:
-    "Your libraries, plus the [commit guard](../operations/commit-guard.md) unless it is disabled.",
+    "Your libraries, plus the [commit guard](../connecting/connection-strings.md#commit-guard) unless it is disabled.",
   ssl: "Only with `tls`. Lets clients and standbys use [TLS](../security/tls.md).",
   ssl_cert_file: "Only with `tls`. The node's certificate.",
   ssl_key_file: "Only with `tls`. The node's key.",

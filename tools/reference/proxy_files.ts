@@ -55,13 +55,16 @@ export function proxyFiles(): Record<string, string> {
     withRegion("deploy/docker/pooler/pgbouncer.ini", ini),
     withRegion("deploy/helm/quorate/files/pgbouncer.yaml", yaml),
     withRegion(`${ROLE}/vars/main.yml`, yaml),
-    withRegion("docs/connecting/haproxy.md", fenced("", haproxySection("write", "*:5000", threeNodes("10.0.0.")))),
+    withRegion(
+      "docs/connecting/haproxy.md",
+      fenced("", haproxySection("write", "*:5000", threeNodes("10.0.0."))),
+      fenced("text", manualKeepalived),
+    ),
     withRegion(
       "deploy/docker/haproxy/haproxy.cfg",
       `${haproxySection("write", "*:5000", threeNodes("n"))}\n${haproxySection("read", "*:5001", threeNodes("n"))}`,
     ),
     withRegion(`${ROLE}/templates/haproxy.cfg.j2`, forEach("quorate_haproxy_servers", roleHaproxy.join("\n"))),
-    withRegion("docs/connecting/virtual-ip.md", fenced("text", manualKeepalived)),
     withRegion(`${ROLE}/templates/keepalived.conf.j2`, forEach("quorate_virtual_ip_peers", roleKeepalived)),
   ]);
 }

@@ -1,6 +1,6 @@
-/** The codes of `quorate status` in docs/reference/codes.md and pooler-problems.md. */
+/** The codes of `quorate status` in docs/reference/codes.md. */
 import { type Definition, STATUS_CODES } from "../../src/core/messages/status_codes.js";
-import { code, page, paragraph, table } from "./markdown.js";
+import { code, paragraph, table } from "./markdown.js";
 import { withRegion } from "./region.js";
 
 type Section = Readonly<Record<string, Definition>>;
@@ -51,20 +51,19 @@ function statusSections(): readonly string[] {
   ];
 }
 
-function poolerPage(): string {
-  return page("Pooler problems", "src/core/messages/status_codes.ts", [
+function poolerSection(): readonly string[] {
+  return [
+    "## Pooler problems",
     paragraph(`The [PgBouncer agent](../connecting/pgbouncer.md) reports these codes to \`quorate status\`
       (\`poolers[].problems\`). A warning leaves the cluster healthy, and no code causes a failover. An agent that cannot
       reach the leader's sidecar is missing from the status. \`quorate pooler --check\` exits with 78 if PgBouncer is
       misconfigured.`),
     severities(STATUS_CODES.pooler),
-  ]);
+  ];
 }
 
 /** The expected contents, by path in the repository. */
 export function statusCodeFiles(): Record<string, string> {
-  return Object.fromEntries([
-    withRegion("docs/reference/codes.md", `\n${statusSections().join("\n\n")}\n\n`),
-    ["docs/reference/pooler-problems.md", poolerPage()],
-  ]);
+  const sections = [...statusSections(), ...poolerSection()];
+  return Object.fromEntries([withRegion("docs/reference/codes.md", `\n${sections.join("\n\n")}\n\n`)]);
 }

@@ -5,14 +5,14 @@ fullnameOverride: ""
 
 image:
   # Built from deploy/docker/Dockerfile. It must have the PostgreSQL major version of the data in existing volumes. To
-  # change that version, see docs/operations/major-upgrade-containers.md
+  # change that version, see docs/operations/major-upgrade.md#kubernetes-and-docker
   repository: quorate
   # Default: VERSION-pg18, where VERSION is the chart's appVersion.
   tag: ""
   pullPolicy: IfNotPresent
   pullSecrets: []
   # Extensions that the image must contain, such as [vector, postgis]. An image that lacks one is refused before any pod
-  # is replaced. Add their packages with the build argument EXTRA_PACKAGES: docs/operations/extensions.md
+  # is replaced. Add their packages with the build argument EXTRA_PACKAGES: docs/operations/parameters.md#extensions
   extensions: []
 
 # Number of data nodes. Change it with helm upgrade, not with kubectl scale. A single node tolerates no failure.
@@ -50,7 +50,7 @@ services:
 readinessMaxLag: 16MB
 
 # Keeps a cancelled or terminated commit waiting for its quorum. Only false disables the guard, and a failover can then
-# lose such a commit. A change restarts PostgreSQL node by node. See docs/operations/commit-guard.md.
+# lose such a commit. A change restarts PostgreSQL node by node. See docs/connecting/connection-strings.md#commit-guard.
 commitGuard: null
 
 # Further keys of quorate.yaml, such as { timings: { detect: 3s } }. See docs/reference/configuration.md.
@@ -97,7 +97,7 @@ backup: {}
   # options: { compress-type: zst, process-max: 2 }
   # # Builds new and lagging replicas from the repository.
   # replicas: true
-  # # A second repository, with the keys above except stanza and replicas. See docs/operations/two-repositories.md.
+  # # A second repository, with the keys above except stanza and replicas. See docs/operations/backup.md#two-backup-repositories.
   # second:
   #   s3: { bucket: offsite, region: eu-west-1, existingSecret: offsite-keys }
   #   retention: { full: 12 }
@@ -140,7 +140,7 @@ tls:
   # Further DNS names for the certificates of PostgreSQL and PgBouncer.
   dnsNames: []
 
-# HTTPS for health checks and metrics on port 8008. See docs/security/https.md.
+# HTTPS for health checks and metrics on port 8008. See docs/security/tls.md#https-on-the-health-port.
 https:
   # disabled, optional or required. A change replaces no pod.
   mode: disabled

@@ -1,4 +1,4 @@
-/** Finds and describes a primary that serves without its sidecar: docs/concepts/sidecar-failures.md */
+/** Finds and describes a primary that serves without its sidecar: docs/concepts/failover.md#when-the-sidecar-fails */
 
 import { request as requestHttp } from "node:http";
 import { request as requestHttps } from "node:https";

@@ -1,4 +1,4 @@
-/** The faults with a backoff, and its duration: docs/operations/automatic-actions.md */
+/** The faults with a backoff, and its duration: docs/concepts/failover.md#automatic-actions */
 
 import type { Fault } from "../state/automatic_actions.js";
 import type { Timings } from "../timings.js";

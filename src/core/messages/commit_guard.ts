@@ -1,4 +1,4 @@
-/** The codes with which a node reports that it lacks the commit guard: docs/operations/commit-guard.md */
+/** The codes with which a node reports that it lacks the commit guard: docs/connecting/connection-strings.md#commit-guard */
 
 /** The takeover finding of a server that runs without the guard. */
 export const GUARD_INACTIVE = "commit_guard_inactive";

@@ -56,7 +56,7 @@ export const STATUS_CODES = {
     different_configuration: blocking("Bootstrap waits until all files have the same policy and node list"),
     repository_unchecked: blocking("Bootstrap waits for confirmation that the backup repository is empty"),
     commit_guard_required: blocking(
-      "Bootstrap waits until every data node has a tested [commit guard](../operations/commit-guard.md)",
+      "Bootstrap waits until every data node has a tested [commit guard](../connecting/connection-strings.md#commit-guard)",
     ),
     founded_already: blocking("The cluster exists, but no reachable member has its data"),
     restore_required: blocking("No node has data, but the repository has backups or WAL, or `restore_from` is set"),
@@ -117,7 +117,7 @@ export const STATUS_CODES = {
     corrupt_source: degraded("A clone found corrupt pages on its source, which the text names"),
     damaged_data_kept: warning("`pgdata.damaged`, or the damaged files of a witness, still exist after a repair"),
     stale_data_kept: warning(
-      "`pgdata.discarded.stale-TERM` still exists after a [rebuild from a backup](../concepts/witness.md#recovery-from-a-backup)",
+      "`pgdata.discarded.stale-TERM` still exists after a [rebuild from a backup](../concepts/durability.md#recovery-from-a-backup)",
     ),
     old_data_kept: warning(
       "A node still has the data that `readmit`, `reinit`, `force-remove`, `adopt --cancel` or a bootstrap set aside",
@@ -139,7 +139,7 @@ export const STATUS_CODES = {
       "PostgreSQL does not listen on TCP while it cannot serve clients, so that they try another host",
     ),
     crash_recovery: degraded(
-      "The node replays WAL after a restart, or [waits for the next leader](../operations/rejoin.md)",
+      "The node replays WAL after a restart, or [waits for the next leader](../operations/nodes.md#rejoin-of-a-former-primary)",
     ),
     hot_standby_blocked: degraded(
       "The standby serves no reads: it was cut off, a catalog is locked, or a transaction has over 64 subtransactions",
@@ -167,7 +167,9 @@ export const STATUS_CODES = {
     // Any local user can cause it in /tmp, and it affects no failover.
     socket_dir_unusable: warning("Local clients cannot use one of the additional socket directories"),
     log_collector_failed: warning("PostgreSQL could not open its log file, and runs without the logging collector"),
-    callback_failed: degraded("The last run of a [callback](../operations/callbacks.md) failed or timed out"),
+    callback_failed: degraded(
+      "The last run of a [callback](../operations/maintenance.md#callbacks) failed or timed out",
+    ),
     dns_slow: warning("DNS lookups are slow. Running sidecars use the last addresses"),
     host_overloaded: warning(
       "PostgreSQL responds slowly because it waits for CPU time or memory. That causes no failover",
@@ -309,13 +311,13 @@ export const STATUS_CODES = {
     wrong_bin_dir: degraded("`postgres.bin_dir` is unusable for this data, and other binaries are used"),
     package_upgraded: warning("The running server has not loaded the installed PostgreSQL package"),
     package_auto_installed: warning(
-      "[Debian's tools](../installation/existing-cluster.md#debian-and-ubuntu) could remove the binaries as unused",
+      "[Debian's tools](../installation/converting.md#debian-and-ubuntu) could remove the binaries as unused",
     ),
     bootstrap_unrecorded: warning(
-      "The node could not write its [bootstrap record](../installation/configuration.md#bootstrap)",
+      "The node could not write its [bootstrap record](../installation/hosts.md#bootstrap)",
     ),
     debian_cluster_registered: warning(
-      "[Debian's tools](../installation/existing-cluster.md#debian-and-ubuntu) could delete the data",
+      "[Debian's tools](../installation/converting.md#debian-and-ubuntu) could delete the data",
     ),
     few_letters: warning("Bootstrap fell back to the locale `C`, in which case conversion covers only ASCII"),
     adopting_source: degraded(
@@ -392,7 +394,9 @@ export const STATUS_CODES = {
     database_unreadable: risk("errors", degraded("Connecting to a database, or reading its catalogs, keeps failing")),
     commit_guard_inactive: risk(
       "loss",
-      degraded("The [commit guard](../operations/commit-guard.md) is enabled, but PostgreSQL runs without it"),
+      degraded(
+        "The [commit guard](../connecting/connection-strings.md#commit-guard) is enabled, but PostgreSQL runs without it",
+      ),
     ),
     logical_slot_unconsumed: risk("loss", warning("A logical slot cannot be copied until its consumer connects")),
     physical_slot_unconsumed: risk("loss", warning("A physical slot cannot be copied until its consumer connects")),

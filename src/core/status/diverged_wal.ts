@@ -1,4 +1,4 @@
-/** How nodes handled WAL that a later timeline lacks, for display only: docs/operations/history.md */
+/** How nodes handled WAL that a later timeline lacks, for display only: docs/operations/monitoring.md#leader-changes-and-downtime */
 
 import type { State } from "../state/state.js";
 import { formatLsn } from "../wal/lsn.js";

@@ -1,4 +1,4 @@
-/** Write outages, for display only: docs/operations/history.md */
+/** Write outages, for display only: docs/operations/monitoring.md#leader-changes-and-downtime */
 
 export const OUTAGE_REASONS = ["no_leader", "commits_blocked", "primary_unavailable"] as const;
 export type OutageReason = (typeof OUTAGE_REASONS)[number];

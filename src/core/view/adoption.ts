@@ -16,7 +16,8 @@ export const AWAITS_ADOPTION: Blocked = {
   code: "not_adopted",
   reason: "adopt: true is set, so the nodes wait for the data of a primary on another host",
   missing: [],
-  nextStep: "run quorate adopt --from URI, and later quorate adopt --cutover; see docs/installation/other-hosts.md",
+  nextStep:
+    "run quorate adopt --from URI, and later quorate adopt --cutover; see docs/installation/converting.md#migrating-by-streaming-replication",
 };
 
 /** A node's unmanaged server; null if it has none or is unreachable. */

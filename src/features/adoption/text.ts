@@ -66,13 +66,13 @@ export function formatSource({ ok, dry_run, nodes, refusal }: AdoptSourceJson): 
     lines.push(withHint("not all nodes follow the source", "fix the cause, and repeat quorate adopt --from"));
   else if (dry_run) lines.push("dry run: no problem found, and nothing was changed");
   else if (nodes.every(({ phase }) => phase === "following"))
-    lines.push("next: stop the source and run quorate adopt --cutover; see docs/installation/other-hosts.md#cutover");
+    lines.push("next: stop the source and run quorate adopt --cutover; see docs/installation/converting.md#cutover");
   return lines.join("\n");
 }
 
 function formatNextSteps(leader: string | null): string {
   return [
-    "next: check the followers with quorate status, and see docs/installation/existing-cluster.md#what-changes",
+    "next: check the followers with quorate status, and see docs/installation/converting.md#what-changes",
     "  The standbys' old replication slots remain, and retain WAL until the cluster becomes degraded. On the " +
       `host of ${leader}, this command prints a statement to drop each inactive slot. Run them, except for slots ` +
       "used by backups:",

@@ -1,7 +1,7 @@
 /** Hints for the container image, into which nothing can be installed. */
 import { inKubernetes } from "../../platform/deployment.js";
 
-const PAGE = "docs/operations/major-upgrade-containers.md";
+const PAGE = "docs/operations/major-upgrade.md#kubernetes-and-docker";
 
 /** The newest major version in the image, or null outside the image. */
 export function imageMajor(): number | null {

@@ -1,4 +1,4 @@
-/** Runs the checks of docs/operations/monitoring.md#limits, and keeps their measurements for the metrics. */
+/** Runs the checks of docs/operations/monitoring.md#resource-limits, and keeps their measurements for the metrics. */
 import type { Readings } from "../../core/status/readings.js";
 import type { Duty } from "../../platform/duties.js";
 import type { LocalPostgresOptions } from "../local_options.js";

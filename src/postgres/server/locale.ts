@@ -1,4 +1,4 @@
-/** Chooses the locale and collation of a new cluster: docs/installation/configuration.md#locale-and-collation */
+/** Chooses the locale and collation of a new cluster: docs/installation/hosts.md#locale-and-collation */
 
 import { join } from "node:path";
 import { Failure } from "../../core/failure.js";

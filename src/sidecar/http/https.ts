@@ -1,4 +1,4 @@
-/** HTTPS and plain HTTP share one port, so that clients can change over one at a time: docs/security/https.md */
+/** HTTPS and plain HTTP share one port, so that clients can change over one at a time: docs/security/tls.md#https-on-the-health-port */
 import { constants } from "node:crypto";
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";

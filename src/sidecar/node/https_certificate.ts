@@ -1,4 +1,4 @@
-/** Loads and reloads `http.cert`: docs/security/https.md#certificate-renewal */
+/** Loads and reloads `http.cert`: docs/security/tls.md#renewing-an-https-certificate */
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import * as z from "zod";

@@ -1,4 +1,4 @@
-/** Follows docs/installation/configuration.md#bootstrap. */
+/** Follows docs/installation/hosts.md#bootstrap. */
 import { existsSync } from "node:fs";
 import { rename, rm } from "node:fs/promises";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-/** Runs the examples of docs/connecting/commit-outcome.md as printed, each in its own process. */
+/** Runs the examples of docs/connecting/connection-strings.md#outcome-of-an-interrupted-commit as printed, each in its own process. */
 import { execFile, spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
@@ -11,13 +11,13 @@ import { skipUnless } from "../../support/runner/skip.js";
 import { tempDir } from "../../support/temp_dir.js";
 import { HEAL_MS } from "../harness/cluster.js";
 
-const PAGE = await readFile(new URL("../../../docs/connecting/commit-outcome.md", import.meta.url), "utf8");
+const PAGE = await readFile(new URL("../../../docs/connecting/connection-strings.md", import.meta.url), "utf8");
 const JAR = "/usr/share/java/postgresql.jar";
 const PYTHON = ["python3", "/usr/bin/python3"].find((each) => spawnSync(each, ["-c", "import psycopg"]).status === 0);
 
 function printed(language: string): string {
   const code = new RegExp(`\`\`\`${language}\\n(.*?)\`\`\``, "s").exec(PAGE)?.[1];
-  if (code === undefined) throw new Error(`commit-outcome.md has no example in ${language}`);
+  if (code === undefined) throw new Error(`connection-strings.md has no example in ${language}`);
   return code;
 }
 

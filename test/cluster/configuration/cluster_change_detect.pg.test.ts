@@ -1,4 +1,4 @@
-/** Follows "Changing the timeouts" in docs/concepts/transient-faults.md. */
+/** Follows "Changing the timeouts" in docs/concepts/timeouts.md. */
 import { expect, test } from "vitest";
 import { reloadAllShape } from "../../../src/json_output/operation_schemas.js";
 import { quorate } from "../harness/command.js";

@@ -1,4 +1,4 @@
-/** Follows docs/security/https.md on a running cluster, with real HAProxy and Prometheus. */
+/** Follows docs/security/tls.md#https-on-the-health-port on a running cluster, with real HAProxy and Prometheus. */
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";

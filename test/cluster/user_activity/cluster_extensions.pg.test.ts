@@ -1,4 +1,4 @@
-/** Follows docs/operations/extensions.md with hll, and with pg_cron, which must be preloaded. */
+/** Follows docs/operations/parameters.md#extensions with hll, and with pg_cron, which must be preloaded. */
 import { existsSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
 import { describe, expect, test } from "vitest";

@@ -1,4 +1,4 @@
-/** Follows docs/operations/major-upgrade-containers.md in a fresh clone. The ports of docker-compose.yml must be free. */
+/** Follows docs/operations/major-upgrade.md#kubernetes-and-docker in a fresh clone. The ports of docker-compose.yml must be free. */
 import { spawnSync } from "node:child_process";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { statusShape } from "../../../src/json_output/schemas.js";
@@ -30,7 +30,7 @@ test("the manual's commands upgrade a Compose cluster under writes", OPTIONS, as
     "echo 'timings: { detect: 4s }' >> deploy/docker/quorate.yaml; docker compose up --build --detach pooler n1 n2 n3",
   );
   const { system_identifier } = await vi.waitFor(status, PATIENTLY);
-  const page = "docs/operations/major-upgrade-containers.md";
+  const page = "docs/operations/major-upgrade.md";
   const [build = "", replace = "", upgrade = "", rebuild = ""] = blocks(page, "Docker Compose", "sh");
   await run(build + replace);
   expect(await majors()).toBe("15\n15\n15\n");

@@ -218,7 +218,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/membership.ts",
     find: "    if (other !== undefined)\n",
     replace: "    if (other === null)\n",
-    why: "PostgreSQL would count one node's acks for the other (docs/installation/configuration.md#node-names)",
+    why: "PostgreSQL would count one node's acks for the other (docs/installation/hosts.md#node-names)",
     script: "member_names.txt",
   },
   {
@@ -226,7 +226,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/membership.ts",
     find: "[...members, ...join, ...served]",
     replace: "[...members, ...join]",
-    why: "PostgreSQL would count the acks of an observer that is already streaming (docs/installation/configuration.md#node-names)",
+    why: "PostgreSQL would count the acks of an observer that is already streaming (docs/installation/hosts.md#node-names)",
     script: "member_names.txt",
   },
   {
@@ -234,7 +234,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/followers.ts",
     find: "!ids.has(id) && findConflictingName(id, [...ids]) === undefined;",
     replace: "!ids.has(id);",
-    why: "PostgreSQL would count an observer's acks for a member (docs/installation/configuration.md#node-names)",
+    why: "PostgreSQL would count an observer's acks for a member (docs/installation/hosts.md#node-names)",
     script: "member_names.txt",
   },
   {

@@ -9,7 +9,7 @@ import { loadText } from "./config_text.js";
 import { HEAD, rulesetOver, survivalRow } from "./durability_docs.js";
 
 const PAGE = readFileSync(new URL("../../../docs/concepts/durability.md", import.meta.url), "utf8");
-const EQUIVALENTS = readFileSync(new URL("../../../docs/reference/equivalents.md", import.meta.url), "utf8");
+const EQUIVALENTS = readFileSync(new URL("../../../docs/introduction/comparison.md", import.meta.url), "utf8");
 const NODES = ["a1", "a2", "b1", "b2", "c1", "c2"].map(
   (id, i) => `  ${id}: { host: 10.0.0.${i + 1}, labels: { zone: ${id.charAt(0)} } }`,
 );

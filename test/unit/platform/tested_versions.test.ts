@@ -13,7 +13,7 @@ test.each([
 });
 
 test.each(Object.entries(NEWEST_TESTED))("the manual has the newest tested version of %s", (program, series) => {
-  const page = readFileSync(new URL("../../../docs/installation/requirements.md", import.meta.url), "utf8");
+  const page = readFileSync(new URL("../../../docs/installation/hosts.md", import.meta.url), "utf8");
   const row = page.split("\n").find((line) => line.startsWith(`| ${program} |`));
   expect(compareVersion(row?.split("|")[4] ?? "", series)).toBe(0);
 });

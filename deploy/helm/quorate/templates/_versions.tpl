@@ -24,7 +24,7 @@ SCRIPT
     [ "$version" -gt "$newest" ] ||
       hint="keep the image for PostgreSQL $version. To upgrade, first roll out one with both versions (tag VERSION-pg$newest-upgrade, or build arguments POSTGRES=$newest and UPGRADE_FROM=$version), and run kubectl -n {{ .Release.Namespace }} exec -it {{ $name }}-0 -- quorate upgrade --to $newest"
     refuse "the image lacks PostgreSQL $version, which pod $pod needs (postgres_not_installed). No pod was replaced." \
-      "Hint: $hint. See docs/operations/major-upgrade-containers.md."
+      "Hint: $hint. See docs/operations/major-upgrade.md#kubernetes-and-docker."
   done
 done
 major=${major:-$newest}

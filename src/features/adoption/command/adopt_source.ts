@@ -140,7 +140,7 @@ export async function cancelSource(context: CliContext, cluster: Cluster, option
   const before = await sendAll(cluster, { kind: "status" });
   if (before.some(isAdopted))
     throw new CommandFailed(EXIT.refused, "cluster_exists", "the adoption can no longer be cancelled", {
-      hint: "see docs/installation/other-hosts.md#rollback",
+      hint: "see docs/installation/converting.md#rollback",
     });
   const plan = "the nodes stop following the source, and move their copies aside";
   if (!(await approvePlan(context, options, plan, { question: "cancel the adoption?" })))

@@ -50,7 +50,7 @@ export async function findServerBlockers(
     addBlocker(
       "old_manager",
       `${facts.manager} still manages the server and would restart it`,
-      `${pauseStepFor(facts.manager)}stop ${facts.manager} on every host; see docs/installation/other-ha-tools.md`,
+      `${pauseStepFor(facts.manager)}stop ${facts.manager} on every host; see docs/installation/converting.md#migrating-from-patroni-repmgr-or-pg_auto_failover`,
     );
   const supervisor = await findSupervisor(postmaster.pid);
   if (supervisor !== null)

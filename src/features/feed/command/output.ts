@@ -123,7 +123,7 @@ export class FeedOutput {
   }
 }
 
-/** See docs/reference/feed-format.md for the meaning of the lines, and `feedLineShape` for their schema. */
+/** See docs/connecting/cdc.md#output-format for the meaning of the lines, and `feedLineShape` for their schema. */
 export function beginLine({ lsn, snapshot, committedAt }: Transaction): string {
   return line({ kind: "begin", lsn, snapshot, at: committedAt.toISOString() });
 }

@@ -103,7 +103,7 @@ export async function checkPorts(
   if (!service.unused)
     throw refused("postgres_has_data", `${problem}, which has databases, tables, roles or clients`, {
       hint:
-        "to keep its data, convert it as described in docs/installation/existing-cluster.md. Otherwise run " +
+        "to keep its data, convert it as described in docs/installation/converting.md. Otherwise run " +
         `systemctl mask --now ${service.unit}, or set another postgres.port`,
     });
   if (mayDisable) return service.unit;

@@ -1,4 +1,4 @@
-/** Follows docs/installation/other-hosts.md. */
+/** Follows docs/installation/converting.md#migrating-by-streaming-replication. */
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";

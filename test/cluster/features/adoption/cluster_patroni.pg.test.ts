@@ -10,7 +10,7 @@ import { waitForValue } from "../../harness/waiting.js";
 import { startPatroni } from "./harness/patroni.js";
 import { adoptUnmanaged, unmanagedDataDir } from "./harness/unmanaged.js";
 
-test("adopts a Patroni cluster under load without data loss, per docs/installation/existing-cluster.md", async (context) => {
+test("adopts a Patroni cluster under load without data loss, per docs/installation/converting.md", async (context) => {
   context.skip(missingBinaries.length > 0, `not installed: ${missingBinaries.join(", ")}`);
   const cluster = await dedicatedCluster(context);
   const patroni = await startPatroni(cluster);
@@ -51,8 +51,9 @@ test("adopts a Patroni cluster under load without data loss, per docs/installati
   cluster.startAll();
   await cluster.untilStatus("the unmanaged data to be reported", ({ blocked }) => blocked?.code === "not_adopted");
   const dryRunOutput = async () => (await quorate(["adopt", "-c", cluster.home.config, "--dry-run"], HEAL_MS)).stdout;
+  const guide = "docs/installation/converting.md#migrating-from-patroni-repmgr-or-pg_auto_failover";
   await waitForValue("a refusal that names Patroni", HEAL_MS, async () =>
-    (await dryRunOutput()).includes("docs/installation/other-ha-tools.md") ? true : null,
+    (await dryRunOutput()).includes(guide) ? true : null,
   );
   await patroni.ctl("pause", "--wait");
   for (const id of [...cluster.others(leader), leader]) await patroni.stop(id);

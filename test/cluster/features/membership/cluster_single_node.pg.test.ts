@@ -1,4 +1,4 @@
-/** A cluster with one member: docs/operations/single-node.md */
+/** A cluster with one member: docs/operations/nodes.md#single-node-clusters */
 import { appendFile, readFile, writeFile } from "node:fs/promises";
 import { expect, test } from "vitest";
 import { configText } from "../../../../src/local_cluster/plan.js";

@@ -38,7 +38,7 @@ test("adopts a point-in-time restore of a lost cluster as a new cluster with a s
   await waitFor("the WAL to be archived", HEAL_MS, async () => (await readdir(archive)).includes(lastSegment));
   await lost.killNodes(lost.ids);
 
-  // Follows docs/installation/existing-cluster.md. The recovery target stays in the file, as backup tools leave it.
+  // Follows docs/installation/converting.md. The recovery target stays in the file, as backup tools leave it.
   const restore = [`restore_command = 'cp ${archive}/%f %p'`, "recovery_target_name = 'wanted'"];
   const target = [...restore, "recovery_target_action = 'promote'", ""].join("\n");
   await writeFile(join(backup, "postgresql.auto.conf"), target);

@@ -1,4 +1,4 @@
-/** Follows docs/operations/major-upgrade-containers.md under writes. The tests of a suite build on each other. */
+/** Follows docs/operations/major-upgrade.md#kubernetes-and-docker under writes. The tests of a suite build on each other. */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
@@ -23,7 +23,7 @@ const [OLD, NEW] = [15, 18];
 const PODS = ["pg-0", "pg-1", "pg-2"];
 const UPGRADE = ["quorate", "upgrade", `--to=${NEW}`, "--without-backup", "--yes"];
 const [, , ROLL_OUT = "", REHEARSE = "", BACK_UP_AND_UPGRADE = "", DROP_OLD_VERSION = ""] = blocks(
-  "docs/operations/major-upgrade-containers.md",
+  "docs/operations/major-upgrade.md",
   "Kubernetes",
   "sh",
 );

@@ -1,5 +1,5 @@
 /**
- * Tests the table in design/code-layout.md#files-and-power-failures: each file is either synced or tolerated
+ * Tests the table in design/formats.md#files-and-power-failures: each file is either synced or tolerated
  * when damaged.
  */
 import { constants, existsSync } from "node:fs";

@@ -3,7 +3,18 @@ import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 
 const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
-const PAGE = readFileSync(`${ROOT}design/code-layout.md`, "utf8");
+const read = (name: string) => readFileSync(`${ROOT}design/${name}.md`, "utf8");
+/** The text from a heading to the end of its page. */
+function from(heading: string, page: string): string {
+  if (!page.includes(heading)) throw new Error(`missing heading: ${heading}`);
+  return page.slice(page.indexOf(heading));
+}
+const PAGES = [
+  read("code-layout"),
+  read("formats"),
+  from("### Changing cluster-wide settings", read("requests")),
+  from("### Kubernetes Secrets", read("deployment")),
+].join("\n");
 
 /** Names that follow a path, separated only by a comma or "and", must be defined in that file. */
 const SEPARATOR = /^(,? |, and | and )$/;
@@ -44,8 +55,8 @@ function defines({ file, name }: Reference): boolean {
   return new RegExp(`${declared}|${method}`, "m").test(readFileSync(`${ROOT}${file}`, "utf8"));
 }
 
-test("every file and definition mentioned in the code layout page exists", () => {
-  expect(referencesIn(PAGE).filter((reference) => !defines(reference))).toEqual([]);
+test("every file and definition mentioned in the guides to the code exists", () => {
+  expect(referencesIn(PAGES).filter((reference) => !defines(reference))).toEqual([]);
 });
 
 test("reports missing files and definitions", () => {

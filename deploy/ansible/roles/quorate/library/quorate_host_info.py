@@ -244,7 +244,7 @@ class Host:
 
     def check_port(self):
         hint = (
-            "Hint: to keep its data, convert it (docs/installation/existing-cluster.md). Otherwise run "
+            "Hint: to keep its data, convert it (docs/installation/converting.md). Otherwise run "
             "systemctl disable --now postgresql, or set postgres.port in quorate_config."
         )
         if is_listening(self.port):
@@ -295,7 +295,7 @@ class Host:
             self.refuse(
                 "foreign_data",
                 "%s contains data that Quorate does not manage. Hint: convert it first "
-                "(docs/installation/existing-cluster.md)." % self.pgdata,
+                "(docs/installation/converting.md)." % self.pgdata,
             )
         if not self.has_state() and not self.is_running(SIDECAR):
             self.check_port()

@@ -151,7 +151,7 @@ argument_specs:
         type: int
         default: 5001
       quorate_haproxy_check_ssl:
-        description: Whether HAProxy's health checks use HTTPS. Running nodes must serve it already, see docs/security/https.md.
+        description: Whether HAProxy's health checks use HTTPS. Running nodes must serve it already, see docs/security/tls.md#https-on-the-health-port.
         type: bool
         default: false
       quorate_haproxy_ca:
@@ -161,7 +161,7 @@ argument_specs:
       quorate_virtual_ip:
         description:
           - An unused IPv4 address with its subnet's prefix length, such as C(10.0.0.100/24), for keepalived to assign.
-          - The role writes all of keepalived.conf. See docs/connecting/virtual-ip.md.
+          - The role writes all of keepalived.conf. See docs/connecting/haproxy.md#virtual-ip-address-with-keepalived.
         type: str
         default: ""
       quorate_virtual_ip_proxy:

@@ -53,7 +53,7 @@ export async function createDebianServer(
     "postgresql.conf": Object.entries(lines).map(([name, value]) => `${name} = ${value}`),
     "pg_hba.conf": ["local all all trust", `host all all ${HOST}/32 trust`],
     "pg_ident.conf": [],
-    "start.conf": ["# as docs/installation/existing-cluster.md says", "disabled"],
+    "start.conf": ["# as docs/installation/converting.md says", "disabled"],
   };
   for (const [name, text] of Object.entries(files)) await writeFile(join(configDir, name), `${text.join("\n")}\n`);
   const configPaths = [root, dirname(configDir), configDir, ...Object.keys(files).map((name) => join(configDir, name))];

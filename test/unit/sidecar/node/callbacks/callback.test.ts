@@ -90,8 +90,8 @@ test("runs the command for the first role and each change, with the cluster name
     .toEqual(["replica", "primary", "replica"].map((role) => `a b on_role_change ${role} shop n1`));
 });
 
-test("a Patroni 3 script receives master through docs/operations/callbacks.md#scripts-for-patroni-3", async () => {
-  const page = await readFile("docs/operations/callbacks.md", "utf8");
+test("a Patroni 3 script receives master through docs/operations/maintenance.md#scripts-for-patroni-3", async () => {
+  const page = await readFile("docs/operations/maintenance.md", "utf8");
   const [, lines = ""] = /## Scripts for Patroni 3\n[^#]*```sh\n#!\/bin\/sh\n([^`]*)```/.exec(page) ?? [];
   const dir = await tempDir();
   const old = join(dir, "old");
