@@ -33,15 +33,3 @@ export class CommandFailed extends Failure {
     super(code, reason, options);
   }
 }
-
-/** A usage error that one word causes, such as an unknown node name. A command line without that word may succeed. */
-export class RejectedWord extends CommandFailed {
-  constructor(
-    readonly word: string,
-    code: string,
-    reason: string,
-    options?: FailureOptions,
-  ) {
-    super(EXIT.usage, code, reason, options);
-  }
-}

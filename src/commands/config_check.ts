@@ -23,6 +23,7 @@ import { selectNode } from "../config/select_node.js";
 import { loadProblemLocator } from "../config/source.js";
 import { formatKilobytes } from "../config/units.js";
 import { witnessBackupWarnings } from "../config/witness_checks.js";
+import { hintLine } from "../core/failure.js";
 import { failureScenarios, faultToleranceOf } from "../core/quorum/fault_tolerance.js";
 import { formatPolicyYaml } from "../core/status/config_drift.js";
 import { addConfigImport } from "../features/adoption/config_import.js";
@@ -154,10 +155,10 @@ function verdictLines(file: string, skipped: readonly SkippedCheck[]): string[] 
     `${file} is valid as far as it was checked`,
     ...skipped.map(({ text, nodes }) => `not checked on ${nodes.join(", ")}: ${text}`),
     ...(skipped.some(({ code }) => code === AWAITING_CLONE)
-      ? ["Hint: a new cluster has no such files. For it, specify paths outside the data directory."]
+      ? [hintLine("a new cluster has no such files. For it, specify paths outside the data directory.")]
       : []),
     ...(skipped.some(({ code }) => code !== AWAITING_CLONE)
-      ? ["Hint: run quorate config check --node NAME on the host of each of these nodes."]
+      ? [hintLine("run quorate config check --node NAME on the host of each of these nodes.")]
       : []),
   ];
 }

@@ -5,7 +5,7 @@ import { localHint, openLocalSession, type PrepareLocalLogin } from "../admin_cl
 import { localSuperuserPassword } from "../admin_client/connection/passwords.js";
 import { createPsqlRunner, type PsqlRun, type RunPsql } from "../admin_client/connection/psql_process.js";
 import { writeLines } from "../admin_client/context.js";
-import { CommandFailed, EXIT, type ExitCode, RejectedWord } from "../admin_client/errors.js";
+import { CommandFailed, EXIT, type ExitCode } from "../admin_client/errors.js";
 import { addClientOptions, type CommonOptions, requireConfig } from "../cli/arguments/options.js";
 import type { CliContext, RegisterCommand } from "../cli/context.js";
 import type { ClusterConfig } from "../config/cluster_config.js";
@@ -158,7 +158,7 @@ function rejectConflictWithLocal({ local, restored, preferStandby, user }: PsqlO
 /** Detects a query passed with `-c`, as in psql, where quorate expects a configuration file. */
 function rejectQueryAsConfig(config: string): void {
   if (!/\s/.test(config) || existsSync(config)) return;
-  throw new RejectedWord(config, "file_not_found", `configuration file ${JSON.stringify(config)} does not exist`, {
+  throw new CommandFailed(EXIT.usage, "file_not_found", `configuration file ${JSON.stringify(config)} does not exist`, {
     hint: "-c specifies the configuration; pass psql options after --, as in quorate psql -- -c '...'",
     layout: "open",
   });

@@ -53,8 +53,8 @@ export function registerReport(program: Command, context: CliContext): void {
         throw new CommandFailed(
           EXIT.usage,
           "invalid_argument",
-          "--output specifies the archive file for this command. Hint: use --json for JSON output, or " +
-            `./${options.output} for a file with that name.`,
+          "--output specifies the archive file for this command",
+          { hint: `use --json for JSON output, or ./${options.output} for a file with that name` },
         );
       const { config, missing } = await loadBundleConfig(context, options);
       if (config !== null && options.node !== undefined) requireNode(context, config, options.node);

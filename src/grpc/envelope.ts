@@ -1,5 +1,6 @@
 /** The header of every message, and the checks that reject messages meant for another cluster or node. */
 
+import { withHint } from "../core/failure.js";
 import type { Sender } from "../core/messages/nodes.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
 
@@ -33,16 +34,18 @@ export interface ClusterIdentity {
  */
 export function checkCompatibility(envelope: Envelope, local: ClusterIdentity): string | undefined {
   if (envelope.cluster !== local.cluster) {
-    return (
+    return withHint(
       `cluster name mismatch: the receiver belongs to cluster ${local.cluster}, the sender to cluster ` +
-      `${envelope.cluster}. Hint: check the node addresses in both configurations.`
+        `${envelope.cluster}`,
+      "check the node addresses in both configurations",
     );
   }
   const { min, max } = envelope.protocol;
   if (max < local.protocol.min || min > local.protocol.max) {
-    return (
+    return withHint(
       `protocol version mismatch: the receiver supports ${formatRange(local.protocol)}, the sender ` +
-      `${formatRange(envelope.protocol)}. Hint: upgrade the older of the two.`
+        `${formatRange(envelope.protocol)}`,
+      "upgrade the older of the two",
     );
   }
   return undefined;
@@ -52,13 +55,16 @@ export function checkCompatibility(envelope: Envelope, local: ClusterIdentity): 
 export function checkRecipient(envelope: Envelope, self: NodeId): string | undefined {
   const { sender, to } = envelope;
   if (to !== self) {
-    return (
-      `node name mismatch: a message for ${to ?? "no node"} reached node ${self}. Hint: correct the address of ` +
-      `${to ?? "the receiver"} in the configuration.`
+    return withHint(
+      `node name mismatch: a message for ${to ?? "no node"} reached node ${self}`,
+      `correct the address of ${to ?? "the receiver"} in the configuration`,
     );
   }
   if (sender?.node === self) {
-    return `duplicate node name: both the sender and the receiver are named ${self}. Hint: give every node a unique name.`;
+    return withHint(
+      `duplicate node name: both the sender and the receiver are named ${self}`,
+      "give every node a unique name",
+    );
   }
   return undefined;
 }

@@ -1,4 +1,5 @@
 import { assert } from "../core/assert.js";
+import { withHint } from "../core/failure.js";
 import type { Request } from "../core/messages/effects.js";
 import type { Unreachable } from "../core/messages/events.js";
 import type { NodeStatus, Refusal, Sender } from "../core/messages/nodes.js";
@@ -123,7 +124,7 @@ export class Peers {
   /** Why no request is sent to this peer or accepted from it. Null also before its first status. */
   whyUnsupported(peer: NodeId): string | null {
     const version = this.unsupported.get(peer);
-    return version === undefined ? null : `${describeUnsupportedVersion(peer, version)}. Hint: ${UPGRADE_HINT}`;
+    return version === undefined ? null : withHint(describeUnsupportedVersion(peer, version), UPGRADE_HINT, "open");
   }
 
   private hasCapacity(): boolean {
@@ -234,7 +235,10 @@ export class Peers {
         else if (kind === "untrusted")
           log.warn(
             { mark: "untrusted", ...fields },
-            `could not establish a trusted connection to ${peer.id}. Hint: check the TLS certificates of both nodes.`,
+            withHint(
+              `could not establish a trusted connection to ${peer.id}`,
+              "check the TLS certificates of both nodes",
+            ),
           );
         else log.info(fields, `not receiving status updates from ${peer.id}`);
         const version = unsupportedVersion === undefined ? {} : { unsupportedVersion };

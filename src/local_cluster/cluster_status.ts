@@ -1,4 +1,5 @@
 import * as z from "zod";
+import { withHint } from "../core/failure.js";
 import { follows } from "../core/status/cluster_state.js";
 import { type AdminQuery, fetchStatus } from "../grpc/admin_client.js";
 import { statusShape } from "../json_output/schemas.js";
@@ -118,7 +119,7 @@ export function isHealthy(status: LocalStatus): boolean {
 /** One line that describes why the cluster is not healthy, for timeout messages. */
 export function describeProblem(status: LocalStatus | null): string {
   if (status === null) return "no sidecar is responding";
-  if (status.blocked !== null) return `blocked: ${status.blocked.reason}. Hint: ${status.blocked.next_step}`;
+  if (status.blocked !== null) return withHint(`blocked: ${status.blocked.reason}`, status.blocked.next_step, "open");
   if (status.leader === null) return "no leader";
   if (!status.established) return `${status.leader} is leader of term ${status.term} but not yet established`;
   if (status.rejects_clients === true) return `${status.leader} does not accept clients yet`;

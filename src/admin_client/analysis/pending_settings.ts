@@ -1,5 +1,6 @@
 /** Formats the pending restarts and problems in a status. */
 
+import { withHint } from "../../core/failure.js";
 import { requiresPrimaryFirst } from "../../core/messages/postgres_facts.js";
 import { isOnlyWarning, misroutesClients } from "../../core/messages/status_codes.js";
 import type { StatusJson } from "../../json_output/schemas.js";
@@ -35,7 +36,7 @@ export function problemLines(status: StatusJson, severity: "problem" | "warning"
   return status.nodes.flatMap(({ id, troubles }) =>
     (troubles ?? [])
       .filter((problem) => isOnlyWarning(problem) === (severity === "warning"))
-      .map(({ text, next }) => `${id}: ${text}. Hint: ${next}`),
+      .map(({ text, next }) => withHint(`${id}: ${text}`, next, "open")),
   );
 }
 
@@ -44,7 +45,7 @@ export function poolerLines({ poolers = [] }: StatusJson, severity: "problem" | 
   return poolers.flatMap(({ name, problems = [] }) =>
     problems
       .filter((problem) => misroutesClients(problem) === (severity === "problem"))
-      .map(({ text, next }) => `pooler ${name}: ${text}. Hint: ${next}`.replace(/\p{Cc}/gu, " ")),
+      .map(({ text, next }) => withHint(`pooler ${name}: ${text}`, next, "open").replace(/\p{Cc}/gu, " ")),
   );
 }
 

@@ -1,5 +1,6 @@
 /** Lines shared by `status` and `explain`: the copies of the data, and the requests in progress. */
 
+import { withHint } from "../../core/failure.js";
 import { hasPostgres } from "../../core/status/cluster_state.js";
 import { parseLsn } from "../../core/wal/lsn.js";
 import type { StatusJson } from "../../json_output/schemas.js";
@@ -37,11 +38,11 @@ const CANCEL_COMMAND = "quorate cancel";
 export function adminRequestLines({ orders }: StatusJson): string[] {
   return (orders ?? []).map(({ node, order, waits_for, left_ms, cancellable, job }) => {
     const command = job === undefined ? CANCEL_COMMAND : `${CANCEL_COMMAND} --job ${job}`;
-    const next = cancellable ? `. Hint: to cancel it, run \`${command}\`` : "";
+    const hint = cancellable ? `to cancel it, run \`${command}\`` : undefined;
     const detail = waits_for === null ? "" : `: ${waits_for}`;
-    if (job !== undefined) return `job on ${node} (${order})${detail}${next}`;
+    if (job !== undefined) return withHint(`job on ${node} (${order})${detail}`, hint, "open");
     const state = left_ms === null ? "is in progress" : `is waiting for up to ${formatRemaining(left_ms)}${detail}`;
-    return `request to ${node} (${order}) ${state}${next}`;
+    return withHint(`request to ${node} (${order}) ${state}`, hint, "open");
   });
 }
 

@@ -1,5 +1,6 @@
 /** Describes which nodes could take over, and what a leader change would lose: docs/operations/takeover-checks.md */
 
+import { withHint } from "../../core/failure.js";
 import { GUARD_INACTIVE, isGuardInactive } from "../../core/messages/commit_guard.js";
 import { hasPostgres } from "../../core/status/cluster_state.js";
 import type { StatusJson } from "../../json_output/schemas.js";
@@ -60,11 +61,12 @@ export function takeoverWarnings(status: StatusJson): string[] {
     takeover?.risks.some(({ code }) => code === "older_minor_version"),
   );
   return [
-    ...describeUnloggedTables(status).map((text) => `${text}. Hint: make tables whose rows matter logged.`),
-    ...older.map(
-      ({ id, version }) =>
-        `${id} runs PostgreSQL ${version}, which is older than ${leader?.version ?? "the version"} on the leader. ` +
-        `Hint: upgrade the package on ${id}, then run quorate restart ${id}.`,
+    ...describeUnloggedTables(status).map((text) => withHint(text, "make tables whose rows matter logged")),
+    ...older.map(({ id, version }) =>
+      withHint(
+        `${id} runs PostgreSQL ${version}, which is older than ${leader?.version ?? "the version"} on the leader`,
+        `upgrade the package on ${id}, then run quorate restart ${id}`,
+      ),
     ),
   ];
 }

@@ -3,6 +3,7 @@
 import { existsSync } from "node:fs";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { isLoopback, isOnThisHost } from "../../config/hosts.js";
+import { withHint } from "../../core/failure.js";
 import { describeUnsupportedVersion, UPGRADE_HINT } from "../../core/releases.js";
 import type { StatusJson } from "../../json_output/schemas.js";
 import { inKubernetes } from "../../platform/deployment.js";
@@ -47,7 +48,7 @@ export function statusWithWarnings(
     nodes,
     orders: requests,
     warnings: [
-      ...unsupported.map(({ id, version }) => `${describeUnsupportedVersion(id, version)}. Hint: ${UPGRADE_HINT}`),
+      ...unsupported.map(({ id, version }) => withHint(describeUnsupportedVersion(id, version), UPGRADE_HINT, "open")),
       // With automatic membership, a member that the files omit is about to be removed.
       ...(config.automatic?.membership === true ? [] : staleConfigWarnings(status)),
       ...rulesetDriftWarnings(config, status),
@@ -69,8 +70,10 @@ function localAuthWarnings({ insecure }: ClusterConfig, platform: NodeJS.Platfor
   if (platform === "linux" || insecure) return [];
   if (inKubernetes()) return [];
   return [
-    `local clients cannot be authenticated on ${platform}: any local user can run administrative commands. Hint: ` +
-      `if this host has other users, configure \`tls\` (\`quorate tls init\`).`,
+    withHint(
+      `local clients cannot be authenticated on ${platform}: any local user can run administrative commands`,
+      "if this host has other users, configure `tls` (`quorate tls init`)",
+    ),
   ];
 }
 
@@ -89,7 +92,7 @@ function staleConfigWarnings({ ruleset, nodes }: StatusJson): string[] {
     stale.length === 1
       ? `the configuration file of ${stale[0]?.id} does`
       : `the configuration files of ${joinIds(stale)} do`;
-  return [`${subject} not list ${missing.join(", ")}. Hint: ${bootstrappedHint()}: ${cohort.join(", ")}`];
+  return [withHint(`${subject} not list ${missing.join(", ")}`, `${bootstrappedHint()}: ${cohort.join(", ")}`, "open")];
 }
 
 function joinIds(nodes: readonly { readonly id: string }[]): string {
@@ -114,7 +117,7 @@ function certificateWarnings(
     .map(({ id, certificateUntilMs }) => ({ subject: id, untilMs: certificateUntilMs }));
   return [...servers, ...client].flatMap(({ subject, untilMs }) => {
     const expiry = untilMs === null ? null : describeUpcomingExpiry(untilMs, Date.now());
-    return expiry === null ? [] : [`the certificate of ${subject} ${expiry}. Hint: ${renewalHint()}.`];
+    return expiry === null ? [] : [withHint(`the certificate of ${subject} ${expiry}`, renewalHint())];
   });
 }
 
@@ -124,16 +127,18 @@ function replicationTlsWarnings({ nodes }: StatusJson): string[] {
   const warnings: string[] = [];
   if (off.length > 0)
     warnings.push(
-      `replication from ${joinIds(off)} is not encrypted, because PostgreSQL does not offer TLS. Hint: ` +
-        (off.some(({ settings_version = 0 }) => settings_version > 0)
-          ? "run quorate config set ssl=on"
-          : "set `ssl: on` in postgres.settings") +
-        ", and use a PostgreSQL build with SSL support.",
+      withHint(
+        `replication from ${joinIds(off)} is not encrypted, because PostgreSQL does not offer TLS`,
+        `${off.some(({ settings_version = 0 }) => settings_version > 0) ? "run quorate config set ssl=on" : "set `ssl: on` in postgres.settings"}, ` +
+          "and use a PostgreSQL build with SSL support",
+      ),
     );
   if (unverified.length > 0)
     warnings.push(
-      `the PostgreSQL certificate of ${joinIds(unverified)} cannot be verified for replication. Hint: use a ` +
-        "certificate with an RSA or ECDSA signature, or a valid one from the cluster's CA.",
+      withHint(
+        `the PostgreSQL certificate of ${joinIds(unverified)} cannot be verified for replication`,
+        "use a certificate with an RSA or ECDSA signature, or a valid one from the cluster's CA",
+      ),
     );
   return warnings;
 }
@@ -144,13 +149,16 @@ function detectWarnings(hosts: NonNullable<StatusJson["hosts"]>): string[] {
   const slowest = hosts.find(({ recommended_detect_ms }) => recommended_detect_ms === ms);
   if (slowest === undefined) return [];
   return [
-    `the delays on ${slowest.node} need a longer failure detection timeout. Hint: set timings.detect to ${ms / 1000}s on all nodes.`,
+    withHint(
+      `the delays on ${slowest.node} need a longer failure detection timeout`,
+      `set timings.detect to ${ms / 1000}s on all nodes`,
+    ),
   ];
 }
 
 function slowDnsWarnings(): string[] {
   const slow = hostResolver.slowLookups();
-  return slow.length === 0 ? [] : [`${describeSlowLookups(slow)} on this host. Hint: ${SLOW_DNS_HINT}.`];
+  return slow.length === 0 ? [] : [withHint(`${describeSlowLookups(slow)} on this host`, SLOW_DNS_HINT)];
 }
 
 const UNIT_FILES = ["/etc/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system"].map(

@@ -8,6 +8,7 @@ import { type ClusterConfig, membersOf, type NodeConfig } from "../../config/clu
 import { isOnThisHost } from "../../config/hosts.js";
 import type { Problem } from "../../config/problems.js";
 import { loadProblemLocator } from "../../config/source.js";
+import { withHint } from "../../core/failure.js";
 import { describeUnsupportedVersion, UPGRADE_HINT } from "../../core/releases.js";
 import { policyText } from "../../core/ruleset/policy.js";
 import { readPolicy } from "../../core/ruleset/read_policy.js";
@@ -59,18 +60,20 @@ export function rulesetDriftWarnings(config: ClusterConfig, status: StatusJson):
     ...(configuredPolicy === effectivePolicy || isReported("policy_ignored")
       ? []
       : [
-          `${file} has \`policy: ${configuredPolicy}\`, but the policy in effect is ${effectivePolicy}. Hint: ${next}.`,
+          withHint(`${file} has \`policy: ${configuredPolicy}\`, but the policy in effect is ${effectivePolicy}`, next),
         ]),
-    ...(regions === null || isReported("policy_ignored") ? [] : [`${file} ${regions}. Hint: ${next}.`]),
+    ...(regions === null || isReported("policy_ignored") ? [] : [withHint(`${file} ${regions}`, next)]),
     ...(differ === "" || isReported("members_ignored")
       ? []
-      : [`member settings in ${file} differ from those in effect: ${differ}. Hint: ${next}.`]),
-    ...(extra.length === 0 ? [] : [`${file} lists ${nonMembers}. Hint: ${join}, or remove it from the file.`]),
+      : [withHint(`member settings in ${file} differ from those in effect: ${differ}`, next)]),
+    ...(extra.length === 0 ? [] : [withHint(`${file} lists ${nonMembers}`, `${join}, or remove it from the file`)]),
     ...(unlisted.length === 0
       ? []
       : [
-          `${file} does not list all members: missing ${unlisted.join(" and ")}. Hint: add ` +
-            `${unlisted.length === 1 ? "it" : "them"} to the file.`,
+          withHint(
+            `${file} does not list all members: missing ${unlisted.join(" and ")}`,
+            `add ${unlisted.length === 1 ? "it" : "them"} to the file`,
+          ),
         ]),
   ];
 }
@@ -108,8 +111,10 @@ function automaticDriftWarnings(
   if (samePolicy && sameRegions && listed.length === members.length && listed.every(matches)) return [];
   const next = automatic?.reload === true ? "" : ", for example with `quorate reload --all`";
   return [
-    `the members, their settings or the policy in ${file} are not in effect yet. Hint: the leader applies them once ` +
-      `all nodes have loaded this file${next}.`,
+    withHint(
+      `the members, their settings or the policy in ${file} are not in effect yet`,
+      `the leader applies them once all nodes have loaded this file${next}`,
+    ),
   ];
 }
 

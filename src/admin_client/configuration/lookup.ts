@@ -4,7 +4,7 @@ import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { selectNode } from "../../config/select_node.js";
 import { withHint } from "../../core/failure.js";
 import type { AdminContext } from "../context.js";
-import { CommandFailed, EXIT, RejectedWord } from "../errors.js";
+import { CommandFailed, EXIT } from "../errors.js";
 
 export const CONFIG_FILE_NAMES = ["quorate.yaml", "quorate.yml"] as const;
 /** The directory that the systemd unit uses. */
@@ -63,7 +63,9 @@ export function requireNodeByName({ file, nodes }: ClusterConfig, id: string): N
   const node = nodes.find((entry) => entry.id === id);
   if (node !== undefined) return node;
   const names = nodes.map((entry) => entry.id).join(", ");
-  throw new RejectedWord(id, "unknown_node", `node ${id} is not listed in ${file}`, { hint: `use one of ${names}` });
+  throw new CommandFailed(EXIT.usage, "unknown_node", `node ${id} is not listed in ${file}`, {
+    hint: `use one of ${names}`,
+  });
 }
 
 /**

@@ -1,4 +1,5 @@
 /** Reports or awaits the prewarming of the standbys that a switchover may promote. The leader's choice ignores it. */
+import { withHint } from "../../core/failure.js";
 import { formatDuration } from "../../platform/format.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import { memberRegion } from "../analysis/home_region.js";
@@ -37,8 +38,7 @@ export function warnOfColdCaches({ stderr }: AdminContext, responses: readonly S
   const cold = candidateCaches(responses, target).filter(({ state }) => state === "warming");
   if (cold.length > 0)
     stderr.write(
-      `warning: reads may be slow after the switchover: ${cold.map(describeCache).join("; ")}. Hint: ` +
-        "switchover and maintenance can wait for prewarming, with --wait-for-cache.\n",
+      `${withHint(`warning: reads may be slow after the switchover: ${cold.map(describeCache).join("; ")}`, "switchover and maintenance can wait for prewarming, with --wait-for-cache")}\n`,
     );
 }
 
@@ -64,8 +64,8 @@ export function waitForCaches(
         throw new CommandFailed(
           EXIT.refused,
           "cache_cold",
-          `no switchover was requested, because a cache is still cold after ${formatDuration(timeoutMs)}: ${text}. ` +
-            "Hint: wait longer, raise postgres.prewarm_rate, or omit --wait-for-cache.",
+          `no switchover was requested, because a cache is still cold after ${formatDuration(timeoutMs)}: ${text}`,
+          { hint: "wait longer, raise postgres.prewarm_rate, or omit --wait-for-cache" },
         );
       print(`waiting for standby caches: ${text}`, "waiting");
       await abortableSleep(POLL_INTERVAL_MS, signal);

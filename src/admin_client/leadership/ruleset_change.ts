@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { NodeConfig } from "../../config/cluster_config.js";
+import { withHint } from "../../core/failure.js";
 import type { ChangeResult, RulesetChangePlan } from "../../core/messages/admin_requests.js";
 import type { AdminRequestReply, AdminRequestTarget } from "../../grpc/admin_request_client.js";
 import type { MembershipJson } from "../../json_output/membership.js";
@@ -82,17 +83,16 @@ export async function findLeader(
     return observed.leader !== null && observed.established ? observed : undefined;
   });
   if (status === undefined)
-    throw new CommandFailed(
-      EXIT.refused,
-      "no_leader",
-      `cannot ${purpose}: there is no leader. Hint: run quorate explain to see why.`,
-    );
+    throw new CommandFailed(EXIT.refused, "no_leader", `cannot ${purpose}: there is no leader`, {
+      hint: "run quorate explain to see why",
+    });
   const leader = config.nodes.find(({ id }) => id === status.leader);
   if (leader !== undefined) return { leader, status };
   throw new CommandFailed(
     EXIT.failed,
     "leader_not_in_config",
-    `leader ${status.leader} is not listed in ${config.file}. Hint: add it to the file.`,
+    `leader ${status.leader} is not listed in ${config.file}`,
+    { hint: "add it to the file" },
   );
 }
 
@@ -145,13 +145,12 @@ function outcomeOf(reply: AdminRequestReply<ChangeResult>): Omit<Outcome, "asked
   if (!reply.ok)
     return {
       ...EMPTY_CHANGE_OUTCOME,
-      reason: `the leader did not report the outcome of the change: ${reply.reason}. ${CHECK_STATUS_HINT}`,
+      reason: withHint(`the leader did not report the outcome of the change: ${reply.reason}`, CHECK_STATUS_HINT),
     };
   return { ...EMPTY_CHANGE_OUTCOME, ...resultOf(reply.result) };
 }
 
-const CHECK_STATUS_HINT =
-  "Hint: check with quorate status whether the change was applied, and run the command again if not.";
+const CHECK_STATUS_HINT = "check with quorate status whether the change was applied, and run the command again if not";
 
 function resultOf(result: ChangeResult): Partial<Outcome> {
   switch (result.kind) {

@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { formatProblem } from "../../config/problems.js";
+import { withHint } from "../../core/failure.js";
 import { checkReloadSafety } from "../../core/status/reload_refusal.js";
 import { reportsNoSql } from "../../core/view/without_sql.js";
 import type { Refusal, ReloadJson } from "../../json_output/operation_schemas.js";
@@ -51,12 +52,9 @@ export async function reload(
   const responses = await fetchAllStatuses(config, tls);
   const before = nodeEntry(responses, node.id);
   if (before === undefined)
-    throw new CommandFailed(
-      EXIT.unreachable,
-      "no_sidecar_answered",
-      `could not reach the sidecar of ${node.id}. Hint: if it is stopped, run systemctl start ${options.unit}; ` +
-        "a sidecar that has just started needs no reload.",
-    );
+    throw new CommandFailed(EXIT.unreachable, "no_sidecar_answered", `could not reach the sidecar of ${node.id}`, {
+      hint: `if it is stopped, run systemctl start ${options.unit}; a sidecar that has just started needs no reload`,
+    });
   const refusal =
     (options.force === true ? null : reloadRefusal(responses, node.id, await postgresRestartReason(node))) ??
     (await refuseIfOutsideUnit(before, unit));
@@ -91,9 +89,9 @@ const UNAPPLIED_CODES = ["settings_ignored", "https_unavailable", "certificate_r
 /** Prints and returns the problems that a user would expect a successful reload to have ended. */
 export function warnOfUnappliedChanges({ id, troubles, pending_restart }: NodeJson, warn: (line: string) => void) {
   if (pending_restart === null)
-    warn(`warning: ${id}: could not determine which parameters need a restart. Hint: run quorate status later.`);
+    warn(withHint(`warning: ${id}: could not determine which parameters need a restart`, "run quorate status later"));
   const problems = (troubles ?? []).filter(({ code }) => UNAPPLIED_CODES.includes(code));
-  for (const { text, next } of problems) warn(`warning: ${id}: ${text}. Hint: ${next}`);
+  for (const { text, next } of problems) warn(withHint(`warning: ${id}: ${text}`, next, "open"));
   return problems;
 }
 
@@ -167,7 +165,10 @@ export async function waitForSidecarRestart(
       if (isChecking) awaited = "the sidecar to check which PostgreSQL parameters need a restart";
     } else if (deadline.hasPassed()) {
       const seconds = SIDECAR_RESTART_TIMEOUT_MS / 1000;
-      const reason = `${node.id} did not become ready within ${seconds} s, waiting for ${awaited}. Hint: run quorate status.`;
+      const reason = withHint(
+        `${node.id} did not become ready within ${seconds} s, waiting for ${awaited}`,
+        "run quorate status",
+      );
       return { ...result, row: null, reason };
     }
     if (awaited !== null && awaited !== announced && deadline.elapsedMs() >= QUIET_MS) {

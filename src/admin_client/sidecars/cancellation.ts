@@ -1,6 +1,7 @@
 /** Cancels requests in progress, on Ctrl-C or with `quorate cancel`. */
 
 import { once } from "node:events";
+import { withHint } from "../../core/failure.js";
 import type { CancelResult } from "../../core/messages/admin_requests.js";
 import {
   ADMIN_CALLS,
@@ -62,12 +63,12 @@ async function cancelRequest<T>(
   const notCanceled = describeNotCanceled(cancelReply);
   if (notCanceled === null) {
     const ended = (await withTimeout(reply, RESPONSE_TIMEOUT_MS, () => null, { ref: false })) !== null;
-    const state = ended ? "nothing was changed" : "its changes are being rolled back. Hint: run quorate status.";
+    const state = ended ? "nothing was changed" : withHint("its changes are being rolled back", "run quorate status");
     context.stderr.write(`interrupted: the request was canceled; ${state}\n`);
     return;
   }
   context.stderr.write(
-    `interrupted: ${to.id} is still executing the request${notCanceled}. Hint: run quorate status.\n`,
+    `${withHint(`interrupted: ${to.id} is still executing the request${notCanceled}`, "run quorate status")}\n`,
   );
 }
 
@@ -128,9 +129,7 @@ function mayRun({ status }: StatusResponse, job: string | undefined): boolean {
 function jobNotFound(job: string, responses: readonly StatusResponse[]): CommandFailed {
   const down = responses.filter(({ status }) => status === null).map(({ id }) => id);
   const detail = down.length === 0 ? "the job has ended, or the id is wrong" : `no response from ${down.join(", ")}`;
-  return new CommandFailed(
-    EXIT.failed,
-    "job_unknown",
-    `could not find job ${job}: ${detail}. Hint: run quorate status.`,
-  );
+  return new CommandFailed(EXIT.failed, "job_unknown", `could not find job ${job}: ${detail}`, {
+    hint: "run quorate status",
+  });
 }

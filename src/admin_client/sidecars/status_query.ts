@@ -2,6 +2,7 @@
 
 import * as z from "zod";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import { withHint } from "../../core/failure.js";
 import { describeUnsupportedVersion, isUnsupportedVersion, UNREPORTED_VERSION } from "../../core/releases.js";
 import { fetchStatus } from "../../grpc/admin_client.js";
 import { type StatusJson, statusShape } from "../../json_output/schemas.js";
@@ -147,6 +148,6 @@ export function noSidecarAnswered(
   hint?: string,
 ): CommandFailed {
   const reasons = responses.map(({ id, reason }) => `${id}: ${reason}`).join("; ");
-  const detail = hint === undefined ? reasons : `${reasons}. Hint: ${hint}.`;
+  const detail = hint === undefined ? reasons : withHint(reasons, hint);
   return new CommandFailed(EXIT.unreachable, "no_sidecar_answered", `could not reach any sidecar: ${detail}`);
 }

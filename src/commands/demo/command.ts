@@ -1,5 +1,5 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { CommandFailed, EXIT, RejectedWord } from "../../admin_client/errors.js";
+import { CommandFailed, EXIT } from "../../admin_client/errors.js";
 import type { CliContext } from "../../cli/context.js";
 import { printResult } from "../../cli/output/render.js";
 import { hasPublicCode, withHint } from "../../core/failure.js";
@@ -60,7 +60,8 @@ export function registerDemo(program: Command, context: CliContext): void {
     .usage("[options] [command]")
     .argument("[nothing]")
     .action((word: string | undefined, _: unknown, self: Command) => {
-      if (word !== undefined) throw new RejectedWord(word, "unexpected_argument", unknownSubcommandMessage(word));
+      if (word !== undefined)
+        throw new CommandFailed(EXIT.usage, "unexpected_argument", unknownSubcommandMessage(word));
       const options = self.opts<DemoOptions>();
       if (options.regions) return runDemo({ ...options, ...REGION_OPTIONS }, context);
       const zone = hasZones(options.policy) && self.getOptionValueSource("fault") === "default";

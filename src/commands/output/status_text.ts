@@ -10,6 +10,7 @@ import type { StatusResponse } from "../../admin_client/sidecars/status_query.js
 import { renderFields, renderTable } from "../../cli/output/render.js";
 import type { Paint } from "../../cli/output/terminal.js";
 import { formatApplyDelay } from "../../config/apply_delay.js";
+import { withHint } from "../../core/failure.js";
 import { joinMessages, PARTITION_HINT } from "../../core/hints.js";
 import { isOnlyWarning } from "../../core/messages/status_codes.js";
 import { isUnsupportedVersion } from "../../core/releases.js";
@@ -229,7 +230,9 @@ export function adviceLines(status: StatusJson, paint: Paint): string[] {
   const settings = settingLines(status);
   const next = settings.length === 0 ? null : restartHint(status);
   return [
-    ...(paused ? [paint("red", blocked?.code === "uninstalled" ? PAUSED : `${PAUSED}. Hint: run quorate resume`)] : []),
+    ...(paused
+      ? [paint("red", blocked?.code === "uninstalled" ? PAUSED : withHint(PAUSED, "run quorate resume", "open"))]
+      : []),
     ...(status.unsupervised === undefined
       ? blockedLines(status, paint)
       : unsupervisedLines(status.unsupervised, paint)),

@@ -3,6 +3,7 @@
  * result (design/bootstrap.md#restores). `coordinator/restoring.ts` performs the stages in between.
  */
 
+import { withHint } from "../failure.js";
 import { TERM_REAL_MAX } from "../limits.js";
 import { lookUp } from "../lookup.js";
 import { type AdminRefusal, operatorCause } from "../messages/admin_requests.js";
@@ -26,7 +27,7 @@ export function onCommitRestore(ctx: StepContext, call: string, request: CommitR
   const refusal = checkRequest(ctx, request, term) ?? checkNodes(ctx, request, term);
   if (refusal !== null) {
     if (!request.dryRun)
-      ctx.logEvent("warn", "restore_refused", `restore refused: ${refusal.reason}. Hint: ${refusal.nextStep}.`, {
+      ctx.logEvent("warn", "restore_refused", withHint(`restore refused: ${refusal.reason}`, refusal.nextStep), {
         code: refusal.code,
         missing: refusal.missing,
       });

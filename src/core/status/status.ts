@@ -1,6 +1,7 @@
 /** Builds the status that a node publishes. Peers act on some fields, and the rest are for display. */
 
 import { suspensionProblems } from "../automation/backoff.js";
+import { hintLine, withHint } from "../failure.js";
 import { joinMessages } from "../hints.js";
 import { formerServerProblems } from "../leader/former_servers.js";
 import { lookUp } from "../lookup.js";
@@ -270,7 +271,7 @@ function nodeReason(state: State): NodeReason | null {
   if (state.volatile.postgres.data === "wrong_system_id") return reason("data_lost", state.volatile.postgres.fault);
   if (state.volatile.postgres.data === "rewind_incomplete") return reason("damaged", describeIncompleteRewind(state));
   const [problem] = restoredInPlaceProblems(state);
-  if (problem !== undefined) return reason("replaced", `${problem.text}. Hint: ${problem.next}`);
+  if (problem !== undefined) return reason("replaced", withHint(problem.text, problem.next, "open"));
   const { data, unmanaged, walDamage } = state.volatile.postgres;
   if (data === "wal_damaged" && walDamage !== null) return reason("damaged", describeWalDamage(state, walDamage));
   if (unmanaged !== null && hasLostState(state, state.config.self))
@@ -286,7 +287,11 @@ function describeStanding(state: State, standing: Standing): NodeReason | null {
     case "removed":
       return reason(
         "removed",
-        `this node, or the leader that it followed, was force-removed. It no longer participates in the cluster. Hint: ${hasActiveLeader(state) ? "" : "keep this data. Once a leader is reachable, "}${FORCE_REMOVED_HINT}`,
+        withHint(
+          "this node, or the leader that it followed, was force-removed. It no longer participates in the cluster",
+          `${hasActiveLeader(state) ? "" : "keep this data. Once a leader is reachable, "}${FORCE_REMOVED_HINT}`,
+          "open",
+        ),
       );
     case "damaged":
     case "data_lost":
@@ -324,16 +329,18 @@ function describeCatchUp(state: State, standing: Standing): string {
 function describeFormerMember(state: State, { objections }: UnmanagedPostgres): string {
   const cause = objections.find(({ code }) => code === STATE_DAMAGED || code === RECOVERY_PENDING)?.reason;
   const text = `${cause ?? "the data has belonged to a cluster, but is not recorded in the state file"}, so the node neither votes nor starts PostgreSQL`;
-  return hasActiveLeader(state) ? `${text}. Hint: ${repairHint(state)}` : text;
+  return hasActiveLeader(state) ? withHint(text, repairHint(state), "open") : text;
 }
 
 function describeUnmanaged(state: State, { systemIdentifier, position }: UnmanagedPostgres): string {
   const next = isBootstrapDisabled(state)
     ? `the cluster already exists, so check that the correct disk is mounted; if it is, ${repairHint(state)}`
     : "run quorate adopt to bootstrap the cluster from this data";
-  return (
+  return withHint(
     `unmanaged PostgreSQL data (system identifier ${systemIdentifier}, timeline ${position.timeline}) is not ` +
-    `recorded in the state file and was left untouched. Hint: ${next}`
+      "recorded in the state file and was left untouched",
+    next,
+    "open",
   );
 }
 
@@ -358,9 +365,10 @@ function describeRenamed(self: NodeId, { cluster, node }: OtherName): string {
     node === self
       ? ["cluster", `cluster ${cluster}`, `\`cluster: ${cluster}\``]
       : ["node", `node ${node}`, `the name ${node}`];
-  return (
-    `bootstrap skipped: this node has data for ${whose}, but the configuration has another ${what} name. Hint: ` +
-    `restore ${before} in the configuration file, or set \`founded: false\` if this is a new cluster`
+  return withHint(
+    `bootstrap skipped: this node has data for ${whose}, but the configuration has another ${what} name`,
+    `restore ${before} in the configuration file, or set \`founded: false\` if this is a new cluster`,
+    "open",
   );
 }
 
@@ -374,16 +382,20 @@ function describeIncompleteRewind({ durable, volatile: { postgres, rejoin } }: S
 /** Why a node that runs on a copy of its `data_dir` has no vote, with a hint. */
 function describeRelocation(state: State): string {
   const { config, durable, volatile } = state;
-  const withoutLeader = hasActiveLeader(state) ? "" : `. Hint: ${repairHint(state)}`;
+  const withoutLeader = hasActiveLeader(state) ? undefined : repairHint(state);
   if (durable.location === LOCATION_SUPERSEDED && durable.moved?.location !== config.location)
-    return (
+    return withHint(
       "stale data_dir: this node has since started from another location, and returns to this one only when a " +
-      `leader can reach no other instance. Hint: stop one of the two instances permanently${withoutLeader}`
+        "leader can reach no other instance",
+      withHint("stop one of the two instances permanently", withoutLeader, "open"),
+      "open",
     );
   if (!mayCoordinate(state, config.self, durable.incarnation))
-    return (
-      "data_dir was copied from another location, and the relocation cannot be recorded because this node is not a " +
-      `member. Hint: ${repairHint(state)}`
+    return withHint(
+      "data_dir was copied from another location, and the relocation cannot be recorded because this node is not " +
+        "a member",
+      repairHint(state),
+      "open",
     );
   const unaware = missingConfirmations(state);
   if (unaware.length === 0) return "data_dir was copied from another location, and its rulesets have not been read yet";
@@ -392,8 +404,10 @@ function describeRelocation(state: State): string {
   const next =
     unreachableNodes === ""
       ? "This should take only a moment"
-      : `Hint: start ${unreachableNodes}. If that is impossible, and the former server was stopped for good before it ` +
-        `was copied, create the file state/${ONLY_COPY} and restart the sidecar`;
+      : hintLine(
+          `start ${unreachableNodes}. If that is impossible, and the former server was stopped for good before it ` +
+            `was copied, create the file state/${ONLY_COPY} and restart the sidecar`,
+        );
   return (
     `data_dir was copied from another location, and ${unaware.join(" and ")} could still elect or commit with ` +
     `another copy; this node votes after they have recorded the relocation. ${next}${unreachableNodes === "" ? "" : withoutLeader}`
@@ -407,20 +421,29 @@ function describeWalDamage(state: State, damage: WalDamage): string {
   if (clone !== null) return `${what}; re-cloning from ${clone.source}, the old data directory is kept`;
   const failed = joinMessages([what, fault]);
   if (state.config.witness === true && !hasActiveLeader(state))
-    return (
-      `${what}. Hint: keep the files of this witness, which repairs itself from the next leader. Bring the data nodes ` +
-      "back online; if one is permanently lost, see docs/operations/disaster-recovery.md"
+    return withHint(
+      what,
+      "keep the files of this witness, which repairs itself from the next leader. Bring the data nodes back " +
+        "online; if one is permanently lost, see docs/operations/disaster-recovery.md",
+      "open",
     );
   const hasOtherCopy = reachableMembers(state).some(
     ({ voter, witness, systemIdentifier }) => voter && witness === undefined && systemIdentifier !== null,
   );
-  if (!hasOtherCopy && !hasActiveLeader(state)) return `${failed}. Hint: ${repairHint(state)}`;
+  if (!hasOtherCopy && !hasActiveLeader(state)) return withHint(failed, repairHint(state), "open");
   if (damage.blocker !== null) return joinMessages([failed, damage.blocker]);
   if (clonesFailed.length > 0 && hasActiveLeader(state))
-    return `${failed}. Hint: fix the cause of the failed clone. If there is no disk space for a second copy, ${repairHint(state)}`;
+    return withHint(
+      failed,
+      `fix the cause of the failed clone. If there is no disk space for a second copy, ${repairHint(state)}`,
+      "open",
+    );
   const { self } = state.config;
-  return (
-    `${failed}. Hint: keep the data, and bring the other nodes back online: ${self} re-clones automatically once a ` +
-    `leader has a quorum without it. If the policy has no such quorum, stop its sidecar and run \`quorate force-remove ${self}\``
+  return withHint(
+    failed,
+    `keep the data, and bring the other nodes back online: ${self} re-clones automatically once a leader has a ` +
+      "quorum without it. If the policy has no such quorum, stop its sidecar and run `quorate force-remove " +
+      `${self}\``,
+    "open",
   );
 }

@@ -98,7 +98,9 @@ export function registerAdopt(program: Command, context: CliContext): void {
   addCommonOptions(command, "node whose certificate to use; the request goes to the primary's node").action(
     async (options: AdoptOptions) => {
       if (options.patroni !== undefined && options.plan === undefined)
-        throw new CommandFailed(EXIT.usage, "missing_argument", "--patroni requires --plan. Hint: add --plan SOURCE.");
+        throw new CommandFailed(EXIT.usage, "missing_argument", "--patroni requires --plan", {
+          hint: "add --plan SOURCE",
+        });
       if ([options.plan, options.from, options.cutover, options.cancel].filter((each) => each !== undefined).length > 1)
         throw new CommandFailed(
           EXIT.usage,

@@ -36,11 +36,9 @@ export async function findCandidates({ config, tls }: Cluster): Promise<Candidat
 
 export function parseRepo(text: string): RepoNumber {
   if (text === "1" || text === "2") return text === "1" ? 1 : 2;
-  throw new CommandFailed(
-    EXIT.usage,
-    "invalid_argument",
-    `invalid value for --repo: ${text}. Hint: use 1, or 2 for backup.second.`,
-  );
+  throw new CommandFailed(EXIT.usage, "invalid_argument", `invalid value for --repo: ${text}`, {
+    hint: "use 1, or 2 for backup.second",
+  });
 }
 
 export async function requireSecondRepository(
@@ -57,7 +55,8 @@ export async function requireSecondRepository(
   throw new CommandFailed(
     EXIT.refused,
     "backup_not_configured",
-    `no second repository is configured on ${lacking.join(", ")}. Hint: add backup.second, and run quorate reload --all.`,
+    `no second repository is configured on ${lacking.join(", ")}`,
+    { hint: "add backup.second, and run quorate reload --all" },
   );
 }
 

@@ -1,5 +1,6 @@
 /** Scheduled backups, and the requests of `quorate backup`. */
 
+import { withHint } from "../../core/failure.js";
 import { lookUp } from "../../core/lookup.js";
 import { ownRemoval } from "../../core/view/forks.js";
 import { isSwitchingOver } from "../../core/view/leadership.js";
@@ -238,9 +239,10 @@ export class BackupService implements Service {
     if (request.kind === "configuration")
       return readStoredConfiguration(this.context, request.label, this.ended.signal);
     if (request.kind === "timelines") return this.highestTimeline();
-    const message =
-      `backups are not configured on ${this.context.node.id}. Hint: add the section backup to the configuration, and ` +
-      "reload it.";
+    const message = withHint(
+      `backups are not configured on ${this.context.node.id}`,
+      "add the section backup to the configuration, and reload it",
+    );
     const refusal: BackupResponse = { kind: "refused", code: "backup_not_configured", message };
     return (await routeRequest(this.managed, request, this.ended.signal)) ?? refusal;
   }

@@ -6,7 +6,7 @@ import type { ReloadRequest, ReloadResult } from "../../core/messages/admin_requ
 import { isProblemCode } from "../../core/messages/status_codes.js";
 import type { Durable } from "../../core/state/durable.js";
 import type { Duties, Duty } from "../../platform/duties.js";
-import { type CodedError, errorMessage } from "../../platform/errors.js";
+import { errorMessage } from "../../platform/errors.js";
 import type { Log } from "../../platform/telemetry/log.js";
 import { readDataMajorVersion } from "../../postgres/binaries/selection.js";
 import type { Loop } from "../../sidecar/event_loop/loop.js";
@@ -45,7 +45,7 @@ interface Parts {
 export async function openKubernetes(parts: Parts): Promise<KubernetesNode | null> {
   const { config, node, log } = parts;
   if (config.kubernetes === undefined) return null;
-  const api = await KubernetesApi.inPod().catch((error: CodedError) => {
+  const api = await KubernetesApi.inPod().catch((error: Failure) => {
     throw new Failure(error.code, `${error.message} Outside Kubernetes, remove the section \`kubernetes\`.`);
   });
   return new KubernetesNode(parts, { api, objects: config.kubernetes, config, node, logger: log.logger });

@@ -100,9 +100,8 @@ function fail(error: unknown): never {
     throw new CommandFailed(EXIT.refused, errorCodeOf(error, "refused"), `refused: ${error.message}`);
   // A TypeError is a bug. Other errors come from PostgreSQL, its client programs or the network.
   if (!(error instanceof Error) || error instanceof TypeError || error instanceof CommandFailed) throw error;
-  throw new CommandFailed(
-    EXIT.failed,
-    errorCodeOf(error, "migration_failed"),
-    `failed: ${error.message}. Hint: fix the cause and repeat the command`,
-  );
+  throw new CommandFailed(EXIT.failed, errorCodeOf(error, "migration_failed"), `failed: ${error.message}`, {
+    hint: "fix the cause and repeat the command",
+    layout: "open",
+  });
 }

@@ -9,6 +9,7 @@ import { invalidOption, requireDuration } from "../../cli/arguments/values.js";
 import type { CliContext } from "../../cli/context.js";
 import { printResult } from "../../cli/output/render.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
+import { withHint } from "../../core/failure.js";
 import { inKubernetes } from "../../platform/deployment.js";
 import { Periodic } from "../../platform/periodic.js";
 import { PoolerCluster } from "./command/config.js";
@@ -238,11 +239,18 @@ function consoleErrorHandler({ console: { directory, port } }: PoolerSettings) {
       EXIT.failed,
       isAbsent ? "pgbouncer_unreachable" : "pgbouncer_login_failed",
       isAbsent
-        ? `could not connect to PgBouncer at ${socket}. Hint: start PgBouncer, or specify its socket with ` +
-            "--console and --port. If it is running, check its configuration for a second [pgbouncer] section, which " +
-            "overrides the first"
-        : `could not log in to the PgBouncer admin console at ${socket}: ${error.message}. Hint: run this command ` +
-            `as PgBouncer's user, for example: ${inKubernetes() ? "kubectl exec POD -c agent" : "runuser -u postgres"} -- quorate pooler --check`,
+        ? withHint(
+            `could not connect to PgBouncer at ${socket}`,
+            "start PgBouncer, or specify its socket with --console and --port. If it is running, check its " +
+              "configuration for a second [pgbouncer] section, which overrides the first",
+            "open",
+          )
+        : withHint(
+            `could not log in to the PgBouncer admin console at ${socket}: ${error.message}`,
+            "run this command as PgBouncer's user, for example: " +
+              `${inKubernetes() ? "kubectl exec POD -c agent" : "runuser -u postgres"} -- quorate pooler --check`,
+            "open",
+          ),
     );
   };
 }

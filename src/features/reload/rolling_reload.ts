@@ -17,6 +17,7 @@ import {
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { ConfigSource } from "../../config/source.js";
 import { readText } from "../../config/text.js";
+import { withHint } from "../../core/failure.js";
 import { SIDECAR_CALLS, sendAdminRequest } from "../../grpc/admin_request_client.js";
 import type { HandoverJson, ReloadAllJson } from "../../json_output/operation_schemas.js";
 import type { StatusJson } from "../../json_output/schemas.js";
@@ -106,7 +107,7 @@ async function reloadAfterSwitchover(
   const fail = (reason: string) => ({
     result: {
       ...emptyResult(leader),
-      reason: `not reloaded: ${reason}. Hint: check quorate status, then repeat the command.`,
+      reason: withHint(`not reloaded: ${reason}`, "check quorate status, then repeat the command"),
     },
   });
   if (switchOver === null) return advise("run quorate reload --all --switchover");

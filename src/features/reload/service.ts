@@ -2,6 +2,7 @@
 
 import { randomUUID } from "node:crypto";
 import type { ClusterConfig } from "../../config/cluster_config.js";
+import { withHint } from "../../core/failure.js";
 import type { Event } from "../../core/messages/events.js";
 import { type Problem, requiresPrimaryFirst } from "../../core/messages/postgres_facts.js";
 import { step } from "../../core/step.js";
@@ -107,7 +108,7 @@ export class AutomaticReload {
         log.logger.info({ mark: "config_changed" }, `configuration file ${config.file} has changed; validating it`);
         this.report([pendingReload(0, null)]);
       },
-      onRefused: ({ text, next }) => log.logger.warn({ mark: "reload_refused" }, `${text}. Hint: ${next}.`),
+      onRefused: ({ text, next }) => log.logger.warn({ mark: "reload_refused" }, withHint(text, next)),
       nowMs: () => performance.now(),
     });
     this.polling = new Periodic(() => this.poll(), {

@@ -12,6 +12,7 @@ import { reportOutcome } from "../../cli/operation.js";
 import { printResult } from "../../cli/output/render.js";
 import { openCluster } from "../../cli/query.js";
 import type { NodeConfig } from "../../config/cluster_config.js";
+import { withHint } from "../../core/failure.js";
 import { TERM_MAX } from "../../core/wal/position.js";
 import type { RestoreJson } from "../../json_output/restore.js";
 import type { RecoveryTarget } from "../../json_output/restored_copy.js";
@@ -93,8 +94,8 @@ function checkAction(flags: RestoreFlags, target: RecoveryTarget | null): void {
     throw new CommandFailed(
       EXIT.usage,
       actions === 0 ? "missing_argument" : "conflicting_arguments",
-      "specify a recovery target, --commit or both, or else one of --undo, --status, --discard and --remove-previous. " +
-        "Hint: see quorate restore --help.",
+      "specify a recovery target, --commit or both, or else one of --undo, --status, --discard and --remove-previous",
+      { hint: "see quorate restore --help" },
     );
   if (target === null && (flags.timeline ?? flags.backup ?? flags.repo) !== undefined)
     throw new CommandFailed(
@@ -113,8 +114,10 @@ async function run(context: CliContext, flags: RestoreFlags): Promise<void> {
   if (flags.node !== undefined && flags.on === undefined && nodes.length > 1 && (flags.discard || flags.removePrevious))
     writeLines(
       context.stderr,
-      `warning: --node selects only the certificate, so this deletes on ${nodes.map(({ id }) => id).join(", ")}. ` +
-        `Hint: to delete on one node, use --on ${flags.node}.`,
+      withHint(
+        `warning: --node selects only the certificate, so this deletes on ${nodes.map(({ id }) => id).join(", ")}`,
+        `to delete on one node, use --on ${flags.node}`,
+      ),
     );
   if (flags.discard === true)
     return print(context, flags, await discardCopies(context, cluster, nodes, flags.dryRun === true));
@@ -146,8 +149,9 @@ function selectedNodes({ config }: Cluster, { on }: RestoreFlags): NodeConfig[] 
   const nodes = [...new Set(on.split(","))].map((id) => requireNodeByName(config, id.trim()));
   const witness = nodes.find((node) => node.witness);
   if (witness === undefined) return nodes;
-  const message = `${witness.id} is a witness, which stores no data. Hint: specify data nodes.`;
-  throw new CommandFailed(EXIT.usage, "invalid_argument", message);
+  throw new CommandFailed(EXIT.usage, "invalid_argument", `${witness.id} is a witness, which stores no data`, {
+    hint: "specify data nodes",
+  });
 }
 
 /** @throws CommandFailed after printing the result, if that is a failure. */

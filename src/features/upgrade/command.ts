@@ -70,7 +70,9 @@ async function upgrade(context: CliContext, cluster: Cluster, options: UpgradeOp
   if (earlier != null) return conclude(context, cluster, await follow(earlier.plan.id));
   const { leader } = await findCandidates(cluster);
   if (leader === null)
-    throw new CommandFailed(EXIT.refused, "no_leader", "no established leader responded. Hint: run quorate status.");
+    throw new CommandFailed(EXIT.refused, "no_leader", "no established leader responded", {
+      hint: "run quorate status",
+    });
   if (states.find(({ node }) => node === leader.id)?.major === to)
     return { ...NOTHING, outcome: "not_needed", to, plan: null };
   if (!dryRun && options.yes !== true) requireTerminal(context);
@@ -94,11 +96,9 @@ async function upgrade(context: CliContext, cluster: Cluster, options: UpgradeOp
 
 function requireConsent({ withoutBackup, dropSlots }: UpgradeOptions, hasBackup: boolean, slots: readonly string[]) {
   if (!hasBackup && withoutBackup !== true)
-    throw new CommandFailed(
-      EXIT.refused,
-      "no_recent_backup",
-      "an upgrade needs a recent backup. Hint: run quorate backup now. If another tool takes the backups, add --without-backup.",
-    );
+    throw new CommandFailed(EXIT.refused, "no_recent_backup", "an upgrade needs a recent backup", {
+      hint: "run quorate backup now. If another tool takes the backups, add --without-backup",
+    });
   const { code, message } = slotsWouldBeLost(slots);
   if (slots.length > 0 && dropSlots !== true) throw new CommandFailed(EXIT.refused, code, message);
 }

@@ -1,5 +1,6 @@
 /** Keeps the retained WAL within the space of its disk: design/replication.md#wal-budget */
 
+import { withHint } from "../../core/failure.js";
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import { writeFileDurably } from "../../platform/durable_files.js";
 import { SKIPPED } from "../../platform/duties.js";
@@ -188,7 +189,7 @@ export class WalBudgetMonitor {
     const { warn } = this.options;
     const [atRisk, released] = [slotNames(plan.atRisk), slotNames(plan.released)];
     if (atRisk !== this.warned.atRisk)
-      for (const { text, next } of slotRiskProblems(facts, plan.atRisk)) warn(`${text}. Hint: ${next}.`, null);
+      for (const { text, next } of slotRiskProblems(facts, plan.atRisk)) warn(withHint(text, next), null);
     if (released !== this.warned.released && released !== "")
       warn(`a full disk is imminent: the next checkpoint invalidates replication slot ${released} on this node`, null);
     this.warned = { atRisk, released };
@@ -249,7 +250,10 @@ export class WalBudgetMonitor {
   private async revertAlterSystem(instance: Instance): Promise<void> {
     const { start, warn } = this.options;
     await this.reload(instance, () => writeAutoConf(start.dataDir, NO_ALTERED_RETENTION, start.user));
-    warn("reverted ALTER SYSTEM of wal_keep_size or max_slot_wal_keep_size. Hint: set rejoin.keep_wal instead.", null);
+    warn(
+      withHint("reverted ALTER SYSTEM of wal_keep_size or max_slot_wal_keep_size", "set rejoin.keep_wal instead"),
+      null,
+    );
   }
 
   private reload(instance: Instance, prepare?: () => Promise<void>): Promise<void> {

@@ -1,5 +1,6 @@
 import { EventEmitter, once } from "node:events";
 import { join } from "node:path";
+import { Failure } from "../../core/failure.js";
 import { syncFile } from "../../platform/durable_files.js";
 import { Periodic } from "../../platform/periodic.js";
 import { readDataMajorVersion } from "../binaries/selection.js";
@@ -256,7 +257,12 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
     const instance = this.running;
     if (instance === null || (await readPostmasterPid(this.options.start.dataDir))?.status !== "stopping") return;
     if (this.running === instance && instance.observer.alive)
-      await this.abandon.run(new Error(`a smart shutdown was requested outside Quorate${MANUAL_STOP_HINT}`));
+      await this.abandon.run(
+        new Failure("MANUAL_STOP", "a smart shutdown was requested outside Quorate", {
+          hint: MANUAL_STOP_HINT,
+          layout: "open",
+        }),
+      );
   }
 
   /** Called when a server turns out not to be in recovery. To the core, this is a crash. */

@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as delay } from "node:timers/promises";
-import { CodedError } from "../../platform/errors.js";
+import { Failure } from "../../core/failure.js";
 import { type Deadline, deadlineAfter, pollUntil, pollValue } from "../../platform/polling.js";
 import type { OsUser } from "../../platform/process/os_user.js";
 import type { ProcessId } from "../../platform/process/proc_table.js";
@@ -47,7 +47,7 @@ export const REJECT_ALL: readonly string[] = [
  */
 function quoteRole(name: string): string {
   if (!/^[A-Za-z_][A-Za-z0-9_$-]*$/.test(name))
-    throw new CodedError("invalid_role_name", `could not use role name ${JSON.stringify(name)} in pg_hba.conf`, {
+    throw new Failure("invalid_role_name", `could not use role name ${JSON.stringify(name)} in pg_hba.conf`, {
       hint: "use only letters, digits and underscores",
     });
   return `"${name}"`;
@@ -242,8 +242,10 @@ function notConfirmedError(
     probeResult.kind === "unknown"
       ? probeResult.reason
       : `PostgreSQL still ${probeResult.kind === "open" ? "accepts" : "rejects"} clients`;
-  return new Error(
-    `could not ${clientAccess === "closed" ? "close" : "open"} client access within ${options.deadlineMs} ms: ${detail}. ` +
-      `Hint: search the PostgreSQL log for "${options.hbaFile}", and check postgres.hba.`,
+  return new Failure(
+    "CLIENT_ACCESS_FAILED",
+    `could not ${clientAccess === "closed" ? "close" : "open"} client access within ${options.deadlineMs} ms: ` +
+      `${detail}`,
+    { hint: `search the PostgreSQL log for "${options.hbaFile}", and check postgres.hba` },
   );
 }

@@ -1,6 +1,6 @@
 import { EventEmitter } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";
-import { Failure } from "../../core/failure.js";
+import { Failure, withHint } from "../../core/failure.js";
 import { errorMessage, hasCode } from "../../platform/errors.js";
 import { deadlineAfter, withTimeout } from "../../platform/polling.js";
 import type { OsUser } from "../../platform/process/os_user.js";
@@ -57,7 +57,7 @@ const SHUTDOWN_ERROR_CODES = ["57P03", "ECONNREFUSED", "ENOENT"];
 
 const ADMIN_SHUTDOWN = "57P01";
 export const MANUAL_STOP_HINT =
-  ". Hint: the sidecar starts PostgreSQL again. Instead of pg_ctl, use quorate restart, or stop the sidecar's service";
+  "the sidecar starts PostgreSQL again. Instead of pg_ctl, use quorate restart, or stop the sidecar's service";
 
 const PURPOSES = ["operations", "observer", "background"] as const;
 type Purpose = (typeof PURPOSES)[number];
@@ -94,7 +94,7 @@ export class Instance extends EventEmitter<{ gone: [string]; reachable: [boolean
     this.sessions = sessions;
     void running.child?.exited.then((status) => {
       const reason = `the postmaster exited (${status.signal ?? `exit code ${status.code}`})`;
-      if (status.code === 0) return this.markLost(`${reason}${MANUAL_STOP_HINT}`);
+      if (status.code === 0) return this.markLost(withHint(reason, MANUAL_STOP_HINT, "open"));
       return status.signal === null ? this.markCrashed(reason) : this.markLost(reason);
     });
     for (const purpose of PURPOSES) this.watch(purpose);
@@ -306,8 +306,11 @@ export class Instance extends EventEmitter<{ gone: [string]; reachable: [boolean
         else if (purpose === "background") await delay(REOPEN_MS, undefined, { ref: false });
         else if (isShuttingDown || deadline.hasPassed())
           return this.markCrashed(
-            `could not reconnect to PostgreSQL after losing the sidecar's session (${cause.message}): ` +
-              `${errorMessage(error)}${isRequestedShutdown(cause) ? MANUAL_STOP_HINT : ""}`,
+            withHint(
+              `could not reconnect to PostgreSQL after losing the sidecar's session (${cause.message}): ${errorMessage(error)}`,
+              isRequestedShutdown(cause) ? MANUAL_STOP_HINT : undefined,
+              "open",
+            ),
           );
       }
       await delay(SESSION_GRACE_MS);

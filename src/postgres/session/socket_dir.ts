@@ -72,7 +72,8 @@ async function makePrivate(path: string, user: OsUser): Promise<void> {
     return await chownToUser(user, path);
   } catch (error) {
     if (!hasCode(error, "EEXIST"))
-      throw new Error(`could not create socket directory ${path}. Hint: check the owner of its parent directory.`, {
+      throw new Failure("SOCKET_DIR_FAILED", `could not create socket directory ${path}`, {
+        hint: "check the owner of its parent directory",
         cause: error,
       });
   }

@@ -7,6 +7,7 @@
  */
 
 import { InvariantBroken } from "../../core/assert.js";
+import { withHint } from "../../core/failure.js";
 import { lookUp } from "../../core/lookup.js";
 import type { Effect, Reply, Request } from "../../core/messages/effects.js";
 import type { Event, Stamp } from "../../core/messages/events.js";
@@ -239,9 +240,10 @@ export class Loop {
     this.recorder?.dropped(event, stamp, reason);
     const [first = ""] = reason.split("\n");
     const from = "peer" in event ? event.peer : "from" in event ? event.from.node : null;
-    const text =
-      `could not process a ${event.kind} message${from === null ? "" : ` from ${from}`}; ignoring it: ${first}. ` +
-      "Hint: this is a bug in Quorate; please report this log line.";
+    const text = withHint(
+      `could not process a ${event.kind} message${from === null ? "" : ` from ${from}`}; ignoring it: ${first}`,
+      "this is a bug in Quorate; please report this log line",
+    );
     const data = { from, code, reason };
     this.ports.eventLog.logEvent({ kind: "note", level: "error", mark: "message_dropped", text, data });
   }

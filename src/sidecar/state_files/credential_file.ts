@@ -1,6 +1,7 @@
 import { randomBytes, scryptSync, timingSafeEqual } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { Failure } from "../../core/failure.js";
 import { PASSWORD_NOT_KNOWN } from "../../core/messages/unmanaged.js";
 import type { BootstrapCredentials, Credentials } from "../../core/ports.js";
 import { OWN_USER } from "../../platform/durable_files.js";
@@ -56,9 +57,9 @@ export class CredentialFile {
     const path = join(directory, FILE_NAME);
     const text = await readFile(path, "utf8").catch((error: NodeJS.ErrnoException) => {
       if (error.code === "ENOENT") return "{}";
-      throw new Error(
-        `could not read file ${path}: ${error.message}. Hint: make it readable by the user that Quorate runs as.`,
-      );
+      throw new Failure("CREDENTIAL_FILE_FAILED", `could not read file ${path}: ${error.message}`, {
+        hint: "make it readable by the user that Quorate runs as",
+      });
     });
     const file = new CredentialFile(path, configured, parse(path, toleratesCorrupt && isCorrupt(text) ? "{}" : text));
     await file.rememberConfigured();
@@ -235,10 +236,9 @@ function parse(path: string, text: string): StoredCredentials {
     const value = JSON.parse(text) as Record<string, unknown> & { readonly seen?: Record<string, unknown> };
     return { known: pickPasswords(value), seen: pickPasswords(value.seen ?? {}) };
   } catch {
-    throw new Error(
-      `credentials file ${path} is corrupt. Hint: rename the file, and start the sidecar, which receives ` +
-        "the passwords from the next leader.",
-    );
+    throw new Failure("CREDENTIAL_FILE_FAILED", `credentials file ${path} is corrupt`, {
+      hint: "rename the file, and start the sidecar, which receives the passwords from the next leader",
+    });
   }
 }
 

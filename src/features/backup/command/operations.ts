@@ -59,7 +59,8 @@ export async function startOnLeader(context: AdminContext, cluster: Cluster, job
     throw new CommandFailed(
       EXIT.refused,
       "no_leader",
-      `could not start the ${SUBJECTS[job.kind]}: no established leader responded. Hint: run quorate status.`,
+      `could not start the ${SUBJECTS[job.kind]}: no established leader responded`,
+      { hint: "run quorate status" },
     );
   const request = { ...job, id: randomUUID(), cause: requestOrigin(context) };
   return { node: leader, job: (await sendBackupRequest(cluster, leader, request, "job")).job };
@@ -98,8 +99,12 @@ export async function awaitJob(
   }).catch((error: unknown) => {
     if (!(error instanceof CommandFailed)) throw error;
     const hint = kind === "backup" ? "run quorate backup list to see whether it completed" : "run it again";
-    const message = `the outcome of the ${SUBJECTS[kind]} is unknown: ${error.message}. Hint: ${hint}.`;
-    throw new CommandFailed(EXIT.failed, "outcome_unknown", message);
+    throw new CommandFailed(
+      EXIT.failed,
+      "outcome_unknown",
+      `the outcome of the ${SUBJECTS[kind]} is unknown: ${error.message}`,
+      { hint },
+    );
   });
 }
 

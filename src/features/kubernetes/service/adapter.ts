@@ -3,6 +3,7 @@
  * decision of the protocol depends on it.
  */
 
+import { withHint } from "../../../core/failure.js";
 import type { ReportProblems } from "../../../core/messages/postgres_facts.js";
 import { withTimeout } from "../../../platform/polling.js";
 import {
@@ -211,7 +212,7 @@ export class KubernetesAdapter {
     if (isLost === this.isDataLost) return;
     this.isDataLost = isLost;
     const problem = dataLostProblem(this.options);
-    if (isLost) logger.error({ mark: "all_volumes_lost" }, `${problem.text}. Hint: ${problem.next}.`);
+    if (isLost) logger.error({ mark: "all_volumes_lost" }, withHint(problem.text, problem.next));
     // All data nodes are reachable, so one report is enough for `quorate status`.
     const reporter = config.nodes.find(({ witness }) => !witness);
     report("kubernetes_volumes", isLost && reporter?.id === node.id ? [problem] : []);

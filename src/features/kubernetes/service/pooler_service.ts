@@ -8,6 +8,7 @@
  */
 
 import { isDeepStrictEqual } from "node:util";
+import { withHint } from "../../../core/failure.js";
 import type { Problem } from "../../../core/messages/postgres_facts.js";
 import { ApiError, type ApiObject, FIELD_MANAGER } from "../api.js";
 import { contains, familyOf, sliceLabels } from "./endpoint_slice.js";
@@ -120,7 +121,7 @@ export class PoolerService {
     const reachesNone = lost.length > 0 && reachable.length === 0;
     const problem = unreachableProblem(name, lost, reachesNone);
     if (reachesNone && !this.reachedNone)
-      logger.warn({ mark: "poolers_unreachable" }, `${problem.text}. Hint: ${problem.next}.`);
+      logger.warn({ mark: "poolers_unreachable" }, withHint(problem.text, problem.next));
     this.problems = lost.length === 0 ? [] : [problem];
     this.reachedNone = reachesNone;
     // Endpoints list one address family.

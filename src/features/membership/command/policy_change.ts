@@ -11,6 +11,7 @@ import {
 } from "../../../admin_client/leadership/ruleset_change.js";
 import { requestCause } from "../../../admin_client/sidecars/requests.js";
 import { type ClusterConfig, membersOf } from "../../../config/cluster_config.js";
+import { withHint } from "../../../core/failure.js";
 import type { RulesetChangePlan, RulesetChangeRequest } from "../../../core/messages/admin_requests.js";
 import { allowsLeader } from "../../../core/ruleset/policy.js";
 import { ADMIN_CALLS, sendAdminRequest } from "../../../grpc/admin_request_client.js";
@@ -81,11 +82,11 @@ function membershipWarnings({ file, nodes }: ClusterConfig, memberIds: readonly 
   const extra = listed.filter((id) => !memberIds.includes(id));
   const unlisted = memberIds.filter((id) => !listed.includes(id));
   return [
-    ...extra.map(
-      (id) => `${file} lists ${id}, which is not a member and will not be added. Hint: use --join ${id} to add it.`,
+    ...extra.map((id) =>
+      withHint(`${file} lists ${id}, which is not a member and will not be added`, `use --join ${id} to add it`),
     ),
-    ...unlisted.map(
-      (id) => `${file} does not list ${id}, which will remain a member. Hint: use --remove ${id} to remove it.`,
+    ...unlisted.map((id) =>
+      withHint(`${file} does not list ${id}, which will remain a member`, `use --remove ${id} to remove it`),
     ),
   ];
 }

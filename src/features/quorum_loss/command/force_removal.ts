@@ -2,7 +2,7 @@
 
 import type { Confirmation } from "../../../admin_client/confirmation.js";
 import type { AdminContext, Cluster } from "../../../admin_client/context.js";
-import { CommandFailed, EXIT, RejectedWord } from "../../../admin_client/errors.js";
+import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
 import { handoverOutcome, outcomeFromStatus, responseMarginMs } from "../../../admin_client/leadership/handover.js";
 import { refuseIfUninstalled } from "../../../admin_client/leadership/uninstalled.js";
 import { newRefusal } from "../../../admin_client/refusal.js";
@@ -13,6 +13,7 @@ import type { CliContext } from "../../../cli/context.js";
 import { approvePlan, printText } from "../../../cli/operation.js";
 import { applyDelayOf } from "../../../config/apply_delay.js";
 import { type ClusterConfig, membersOf, postgresDirOf } from "../../../config/cluster_config.js";
+import { withHint } from "../../../core/failure.js";
 import type { Policy } from "../../../core/ruleset/policy.js";
 import type { Term } from "../../../core/wal/position.js";
 import { ADMIN_CALLS, sendAdminRequest } from "../../../grpc/admin_request_client.js";
@@ -125,11 +126,9 @@ async function removeAllBut(removal: Removal, id: string): Promise<ForceRemovalJ
   const node = requireConfiguredNode(cluster.config, id);
   const report = reports.find((each) => each.node === id);
   if (report === undefined)
-    throw new CommandFailed(
-      EXIT.unreachable,
-      "no_sidecar_answered",
-      `could not reach the sidecar of ${id}. Hint: start it; it needs no state directory, and changes no unknown data.`,
-    );
+    throw new CommandFailed(EXIT.unreachable, "no_sidecar_answered", `could not reach the sidecar of ${id}`, {
+      hint: "start it; it needs no state directory, and changes no unknown data",
+    });
   if (bestCopy([report]) === undefined) {
     const next = `name a node that has the database, or put a copy of its data directory at ${postgresDirOf(node)} and restart the sidecar`;
     const refusal = newRefusal(
@@ -220,11 +219,10 @@ async function showSources(
 /** This is no refusal, because a restore can take hours, and an operator may prefer the loss. */
 function warnOfRestores({ context, responses }: Removal): void {
   for (const { id, status } of responses)
-    if (status?.nodes.some((node) => node.id === id && node.postgres === "cloning") === true)
-      context.stderr.write(
-        `warning: ${id} is restoring a backup, and can then become leader without data loss. A forced removal ` +
-          "cancels that restore. Hint: wait; quorate status shows its progress.\n",
-      );
+    if (status?.nodes.some((node) => node.id === id && node.postgres === "cloning") === true) {
+      const risk = `${id} is restoring a backup, and can then become leader without data loss. A forced removal cancels that restore`;
+      context.stderr.write(`warning: ${withHint(risk, "wait; quorate status shows its progress")}\n`);
+    }
 }
 
 async function removeByElection(removal: Removal): Promise<ForceRemovalJson | null> {
@@ -294,7 +292,9 @@ const EMPTY_OUTCOME = { ok: false, leader: null, term: null, refusal: null, reas
 function requireConfiguredNode(config: ClusterConfig, id: string) {
   const configured = config.nodes.find((node) => node.id === id);
   if (configured === undefined)
-    throw new RejectedWord(id, "unknown_node", `node ${id} is not listed in ${config.file}. Hint: add it to the file.`);
+    throw new CommandFailed(EXIT.usage, "unknown_node", `node ${id} is not listed in ${config.file}`, {
+      hint: "add it to the file",
+    });
   return configured;
 }
 

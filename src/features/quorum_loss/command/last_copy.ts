@@ -11,6 +11,7 @@ import { followJob, withInterrupt } from "../../../admin_client/waiting.js";
 import type { CliContext } from "../../../cli/context.js";
 import { type ApprovalOptions, approvePlan } from "../../../cli/operation.js";
 import type { NodeConfig } from "../../../config/cluster_config.js";
+import { withHint } from "../../../core/failure.js";
 import { operatorCause } from "../../../core/messages/admin_requests.js";
 import { COLLATION_DIFFERS } from "../../../core/proposal/consent.js";
 import type { Refusal } from "../../../json_output/operation_schemas.js";
@@ -196,12 +197,15 @@ export async function keepLastCopy(
     return {
       ...common,
       ok: false,
-      reason: `${node.id} is now the only member. ${outcome.reason}. Hint: ${outcome.next_step}.`,
+      reason: withHint(`${node.id} is now the only member. ${outcome.reason}`, outcome.next_step),
     };
   const reason =
     result.kind === "failed"
-      ? `could not recover the data of ${node.id}: ${result.message}. No data was deleted. Hint: fix the cause, and run ${command} again.`
-      : `${node.id} is now the only member, but does not accept clients yet. Hint: check quorate status.`;
+      ? withHint(
+          `could not recover the data of ${node.id}: ${result.message}. No data was deleted`,
+          `fix the cause, and run ${command} again`,
+        )
+      : withHint(`${node.id} is now the only member, but does not accept clients yet`, "check quorate status");
   return { ...common, ok: false, reason };
 }
 

@@ -6,6 +6,7 @@ import { NO_RESPONSE, sendJsonRequest, WATCHED_WORK_MS } from "../../../admin_cl
 import { requestOrigin } from "../../../admin_client/sidecars/requests.js";
 import { abortableSleep } from "../../../admin_client/waiting.js";
 import type { NodeConfig } from "../../../config/cluster_config.js";
+import { withHint } from "../../../core/failure.js";
 import type { NodeCopyJson, RestoreJson } from "../../../json_output/restore.js";
 import {
   type CopyRequest,
@@ -129,7 +130,11 @@ export async function discardUnmaskedCopies(context: AdminContext, cluster: Clus
     context.stderr,
     error === null
       ? "discarded the restored copies, which were not masked"
-      : `warning: could not discard every unmasked copy: ${error.message}\nHint: run quorate restore --discard.`,
+      : withHint(
+          `warning: could not discard every unmasked copy: ${error.message}`,
+          "run quorate restore --discard",
+          "own_line",
+        ),
   );
 }
 

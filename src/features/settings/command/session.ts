@@ -75,7 +75,7 @@ export class SettingsRefused extends CommandFailed {
   readonly refusal: Refusal;
 
   constructor(code: string, reason: string, hint: string, nodes: readonly string[] = []) {
-    super(PERMANENT_REFUSALS.has(code) ? EXIT.configuration : EXIT.refused, code, `${reason}. Hint: ${hint}`);
+    super(PERMANENT_REFUSALS.has(code) ? EXIT.configuration : EXIT.refused, code, reason, { hint, layout: "open" });
     this.refusal = { code, reason, missing: [...nodes], next_step: hint };
   }
 }
@@ -91,11 +91,9 @@ export function leaderIn({ file, nodes }: ClusterConfig, responses: readonly Sta
   if (status?.leader == null || !status.established) return undefined;
   const node = nodes.find(({ id }) => id === status.leader);
   if (node === undefined)
-    throw new CommandFailed(
-      EXIT.failed,
-      "leader_not_in_config",
-      `leader ${status.leader} is not listed in ${file}. Hint: add it to the file.`,
-    );
+    throw new CommandFailed(EXIT.failed, "leader_not_in_config", `leader ${status.leader} is not listed in ${file}`, {
+      hint: "add it to the file",
+    });
   const responder = responses.find((response) => response.status === status);
   return responder?.id === node.id ? { node, term: status.term ?? 0 } : undefined;
 }

@@ -54,18 +54,14 @@ export async function followUpgrade(context: AdminContext, cluster: Cluster, id:
     print(progress.line);
     if (progress.isWorking) idle = deadlineAfter(IDLE_MS);
     if (idle.hasPassed())
-      throw new CommandFailed(
-        EXIT.failed,
-        "outcome_unknown",
-        `still ${progress.line}. The sidecars continue. Hint: check quorate status, then repeat the command.`,
-      );
+      throw new CommandFailed(EXIT.failed, "outcome_unknown", `still ${progress.line}. The sidecars continue`, {
+        hint: "check quorate status, then repeat the command",
+      });
     await abortableSleep(POLL_MS, signal);
   }
-  throw new CommandFailed(
-    EXIT.interrupted,
-    "interrupted",
-    `interrupted: the sidecars continue. Hint: repeat the command to follow them, or run quorate cancel --job ${id}.`,
-  );
+  throw new CommandFailed(EXIT.interrupted, "interrupted", "interrupted: the sidecars continue", {
+    hint: `repeat the command to follow them, or run quorate cancel --job ${id}`,
+  });
 }
 
 function progressOf(states: readonly NodeState[], id: string, configured: readonly string[], isLate: boolean) {

@@ -2,6 +2,7 @@
 
 import type { Cluster } from "../../../../admin_client/context.js";
 import { callJsonRpc } from "../../../../admin_client/sidecars/json_request.js";
+import { withHint } from "../../../../core/failure.js";
 import type { LeaveRefusal } from "../../../../core/proposal/last_leader.js";
 import { UNINSTALL_RPC, type UninstallNotice } from "../../schema.js";
 
@@ -26,8 +27,10 @@ export async function notifyPeers(
     }
     const reason = reply.ok ? "unrecognized response" : reply.reason;
     warn(
-      `warning: could not notify the sidecar of ${peer.id}: ${reason}. Hint: do not run quorate resume or quorate ` +
-        "failover, which could elect a second primary.",
+      withHint(
+        `warning: could not notify the sidecar of ${peer.id}: ${reason}`,
+        "do not run quorate resume or quorate failover, which could elect a second primary",
+      ),
     );
   });
   await Promise.all(notifications);
