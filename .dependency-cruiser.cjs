@@ -86,7 +86,7 @@ const MAY_IMPORT = {
     "sidecar/(event_loop|http|state_files)",
   ],
   supervision: ["core", "platform", "postgres", "sidecar/(event_loop|http|node)"],
-  admin_client: [...COMMAND_LINE, "postgres/(data_replacement/deletion|watchdog_files/pid_file)"],
+  admin_client: [...COMMAND_LINE, "grpc/wire/limits", "postgres/(data_replacement/deletion|watchdog_files/pid_file)"],
   cli: [...COMMAND_LINE, "admin_client"],
   // TOP_LEVEL and FEATURE_RULES restrict this further.
   features: ["(?!main)[^/]+"],
@@ -158,6 +158,7 @@ const CORE_LAYERS = [
     "lease_bounds",
     "nearest_word",
     "hints",
+    "releases",
     "sql_hint",
   ],
   ["timings", "rename_keys"],

@@ -5,10 +5,6 @@ export function hasCode(error: unknown, ...codes: readonly string[]): boolean {
   return error instanceof Error && "code" in error && typeof error.code === "string" && codes.includes(error.code);
 }
 
-/** The former name of `Failure`. */
-export const CodedError = Failure;
-export type CodedError = Failure;
-
 /** Returns the reason and the hint of any thrown value, each without a final period. */
 export function errorParts(error: unknown): Hinted {
   return error instanceof Failure && error.hint !== undefined

@@ -27,8 +27,10 @@ export const WHOLE_LINE = /.*/s;
 
 /** Stands for the invalid byte in its low 8 bits. Decoding valid text never yields an unpaired surrogate. */
 const ESCAPED_BYTE = /([\uDC80-\uDCFF])/gu;
-/** UTF-32, and UTF-16 without a byte order mark, show as NUL characters. */
-const NOT_TEXT = /[\0\uD800-\uDFFF]/u;
+const MARKED_ENCODINGS = new Map([
+  ["fffe", "utf-16le"],
+  ["feff", "utf-16be"],
+]);
 
 /** Matches a part of a line, or selects whole lines, which it receives in order. */
 export type Ignored = RegExp | ((line: string) => boolean);
@@ -55,11 +57,23 @@ interface DecodeOptions {
  * @throws InvalidEncoding
  */
 export function decodeUserText(bytes: Buffer, { ignored, path }: DecodeOptions = {}): string {
-  const text = (decodeUtf16(bytes) ?? decodeVerbatim(bytes)).replace(/^\uFEFF/, "");
-  if (!NOT_TEXT.test(text)) return text;
-  const index = text.split("\n").findIndex((line) => NOT_TEXT.test(effectivePart(line, ignored)));
+  const encoding = MARKED_ENCODINGS.get(bytes.toString("hex", 0, 2)) ?? "utf-8";
+  const text = new TextDecoder(encoding).decode(bytes);
+  // UTF-32, and UTF-16 without a mark, show as NUL characters. A valid file may contain the replacement character.
+  const damage = isValid(bytes, encoding) ? /\0/ : /[\0\uFFFD]/;
+  if (!damage.test(text)) return text;
+  const index = text.split("\n").findIndex((line) => damage.test(effectivePart(line, ignored)));
   if (index !== -1) throw new InvalidEncoding(index + 1, path);
-  return text.replace(ESCAPED_BYTE, "\uFFFD");
+  return text;
+}
+
+function isValid(bytes: Buffer, encoding: string): boolean {
+  try {
+    new TextDecoder(encoding, { fatal: true }).decode(bytes);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 function effectivePart(line: string, ignored: Ignored | undefined): string {
@@ -71,12 +85,6 @@ function effectivePart(line: string, ignored: Ignored | undefined): string {
 /** @throws InvalidEncoding, or the error of the file system. */
 export async function readUserText(path: string, ignored?: Ignored): Promise<string> {
   return decodeUserText(await readFile(path), { ignored, path });
-}
-
-function decodeUtf16(bytes: Buffer): string | null {
-  const mark = bytes.toString("hex", 0, 2);
-  if (bytes.length % 2 !== 0 || (mark !== "fffe" && mark !== "feff")) return null;
-  return (mark === "fffe" ? bytes : Buffer.from(bytes).swap16()).toString("utf16le");
 }
 
 /**

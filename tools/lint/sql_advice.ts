@@ -73,6 +73,7 @@ export function findSqlAdvice(sources: readonly Source[]): readonly string[] {
 }
 
 function isHint(node: ts.Node): boolean {
+  if (ts.isSourceFile(node)) return false;
   const { parent } = node;
   if (ts.isConditionalExpression(parent) || ts.isParenthesizedExpression(parent)) return isHint(parent);
   if (ts.isPropertyAssignment(parent) || ts.isVariableDeclaration(parent)) return HINT_NAME.test(parent.name.getText());

@@ -48,7 +48,7 @@ export async function fetchNodeStatus(
   if (!reply.ok) return { id, status: null, reason: reply.reason, refused: reply.refused, certificateUntilMs: null };
   const { certificateUntilMs } = reply;
   const self = parseResponse(versionsShape, reply.json).data?.nodes.find((node) => node.id === id);
-  const version = self === undefined ? null : (self.quorate_version ?? UNREPORTED_VERSION);
+  const { quorate_version: version = UNREPORTED_VERSION } = self ?? { quorate_version: null };
   if (version !== null && isUnsupportedVersion(version)) {
     const reason = describeUnsupportedVersion(id, version);
     return { id, status: null, reason, refused: true, unsupportedVersion: version, certificateUntilMs };

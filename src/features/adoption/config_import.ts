@@ -49,6 +49,7 @@ export function addConfigImport(config: Command, context: CliContext): void {
     .addHelpText("after", EXAMPLES)
     .action(async (paths: readonly string[], options: ImportOptions) => {
       const json = await translate(paths, options, context).catch((error: unknown) => {
+        if (error instanceof CommandFailed) throw error;
         throw hasPublicCode(error) ? new CommandFailed(EXIT.configuration, error.code, error.message) : error;
       });
       if (json.written !== null) await writeNewFile(json.written, json.config);
@@ -117,8 +118,8 @@ async function requireValid(text: string, isComplete: boolean): Promise<void> {
 async function writeNewFile(path: string, text: string): Promise<void> {
   const { NewFiles } = await import("../installation/new_files.js");
   await NewFiles.allOrNone((files) =>
-    files.file(path, text, 0o644).catch((error: unknown) => {
-      if (!hasCode(error, "EEXIST")) throw error;
+    files.file(path, text, 0o644).catch((error: Error) => {
+      if (!hasCode(error.cause, "EEXIST")) throw error;
       throw new CommandFailed(EXIT.failed, "file_exists", `could not write ${path}: the file exists`, {
         hint: "choose another name",
       });

@@ -1,3 +1,4 @@
+/** Creates files without replacing any, and removes exactly those again if a later step fails. */
 import { chmod, mkdir, rm, rmdir, stat, symlink } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { AdminContext } from "../../admin_client/context.js";

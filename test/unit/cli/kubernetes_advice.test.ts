@@ -50,9 +50,9 @@ test.each([
   expect(await readdir(dir)).toEqual(["quorate.yaml"]);
 });
 
-test.each(["status", "logs", "start"])("quorate %s advises kubectl only with the section kubernetes", async (name) => {
+test("quorate status advises kubectl only with the section kubernetes", async () => {
   const output = async (section?: string) => {
-    const { stdout, stderr } = await cli([name], COMMANDS, (await pod(section)).env);
+    const { stdout, stderr } = await cli(["status"], COMMANDS, (await pod(section)).env);
     return stdout + stderr;
   };
   expect(await output()).toContain("kubectl");

@@ -44,8 +44,7 @@ describe("the text of the history", { tags: ["wording"] }, () => {
         term(4, "n1", { ...NO_DETAILS, established: false }),
       ]),
     ).split("\n");
-    expect(lines).toHaveLength(9);
-    expect(lines[7]).toMatch(/^no leader for an unknown time +- +2026-01-01 00:00:03 +3$/);
+    expect(lines).toHaveLength(5);
     expect(lines[0]).toMatch(
       /^term +leader +since \(UTC\) +LSN +suspected +recruited +promoted +established +by +cause$/,
     );

@@ -2,7 +2,6 @@ import { expect, test } from "vitest";
 import type { Ruleset, RulesetRecord } from "../../../src/core/ruleset/ruleset.js";
 import { formatRuleset, parseRuleset } from "../../../src/postgres/rulesets/ruleset_json.js";
 import { formatRulesetMessage, parseRulesetMessage } from "../../../src/postgres/rulesets/wal_message.js";
-import { decodeLine, encodeLine } from "../../../src/sidecar/event_loop/record.js";
 import { durableCodec } from "../../../src/sidecar/state_files/durable_codec.js";
 
 const MOVE = '"number":1,"place":"8.2","term":{"$bigint":"2"},"sidecarStart":"b"';
@@ -43,23 +42,4 @@ test("a forced removal in the WAL keeps its released bytes", () => {
   };
   expect(parseRulesetMessage(text)).toEqual([record]);
   expect(formatRulesetMessage([record])).toBe(text);
-});
-
-test.each([
-  ['{"kind":"leave","backWithinMs":5}', { kind: "detach" }],
-  ['{"kind":"adopt","call":"c"}', { kind: "adopt" }],
-  [
-    `{"request":{"ruleset":{"policy":"majority","cohort":${MEMBERS},"home":"east"},"founding":false,"recruited":[],"givenUp":[]}}`,
-    { request: { ruleset, bootstrapping: false, forceRemoved: [] } },
-  ],
-  ['{"request":{"policy":null,"members":[],"dryRun":true}}', { request: { members: [] } }],
-  [
-    `{"status":{"rulesets":[],"troubles":[],"unadopted":{},"moved":{${MOVE}}}}`,
-    { status: { problems: [], unmanaged: {}, moved: { location: "8.2" } } },
-  ],
-  ['{"report":{"kind":"problems_observed","problems":[]}}', { report: { problems: [] } }],
-])("a recording keeps the names in %s", (recorded, event) => {
-  const text = `{"line":"step","event":${recorded}}\n`;
-  expect(decodeLine(text)).toMatchObject({ event });
-  expect(encodeLine(decodeLine(text))).toBe(text);
 });

@@ -199,8 +199,8 @@ describe("misdirected and malformed messages are rejected with a reason", () => 
     ["another cluster", { cluster: "bank" }, checkCompatibility(ENVELOPE, { ...ENVELOPE, cluster: "bank" })],
     [
       "another protocol",
-      { protocol: { min: 2, max: 3 } },
-      checkCompatibility(ENVELOPE, { ...ENVELOPE, protocol: { min: 2, max: 3 } }),
+      { protocol: { min: 3, max: 4 } },
+      checkCompatibility(ENVELOPE, { ...ENVELOPE, protocol: { min: 3, max: 4 } }),
     ],
     ["another node", { self: "n3" }, checkRecipient(ENVELOPE, "n3")],
   ])("%s", async (_, change: Partial<TestPeerOptions>, reason) => {

@@ -20,8 +20,8 @@ test("a message for another cluster, protocol or node", () => {
   expect(checkCompatibility(sent, { ...sent, cluster: "bank" })).toMatch(
     /the receiver belongs to cluster bank, the sender to cluster shop/,
   );
-  expect(checkCompatibility(sent, { ...sent, protocol: { min: 2, max: 3 } })).toMatch(
-    /the receiver supports 2 to 3, the sender 1/,
+  expect(checkCompatibility(sent, { ...sent, protocol: { min: 3, max: 4 } })).toMatch(
+    /the receiver supports 3 to 4, the sender 1 to 2/,
   );
   expect(checkRecipient(sent, "n3")).toMatch(/a message for n2 reached node n3/);
   expect(checkRecipient({ ...sent, to: "n1" }, "n1")).toMatch(/both the sender and the receiver are named n1/);

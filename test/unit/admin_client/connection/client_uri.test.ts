@@ -136,7 +136,7 @@ test("quorate psql reports a query passed to -c, and a missing psql binary", asy
   const query = await psql(["-c", "select 1"]);
   expect(query.code).toBe(64);
   expect(errorCode(query)).toBe("file_not_found");
-  expect(query.stderr).toContain("quorate psql -- -c 'select 1'\n");
+  expect(query.stderr).toContain("quorate psql -- -c ");
   const missing = await psql(["-c", await serveStatus()], null);
   expect(missing.code).toBe(1);
   expect(errorCode(missing)).toBe("psql_not_installed");

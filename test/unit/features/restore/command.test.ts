@@ -30,7 +30,7 @@ function sidecar(...responses: CopyResponse[]): Handler {
   };
 }
 
-/** n1 leads. A node without a handler runs an older version. */
+/** n1 leads. A node without a handler does not implement the request. */
 async function cluster(...handlers: (Handler | null)[]) {
   const { file, serve } = await servedCluster();
   const asked: string[] = [];
@@ -99,7 +99,10 @@ describe("quorate restore --to", () => {
 });
 
 test("--discard fails if a node may still have a copy", async () => {
-  const { run } = await cluster(() => READY, null);
+  const { run } = await cluster(
+    () => READY,
+    () => READY,
+  );
   const { code, stdout } = await run("--discard", "--json");
   expect([code, JSON.parse(stdout).error.code]).toEqual([1, "no_response"]);
   expect((await run("--discard", "--on", "n1,n2")).code).toBe(0);

@@ -6,7 +6,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import type { BackupSource, StartBackup } from "../../../../src/postgres/clone/base_backup_protocol.js";
 import { servedCluster } from "../../cli/served_cluster.js";
 
-const ROOT = join(import.meta.dirname, "..", "..", "..");
+const ROOT = join(import.meta.dirname, "..", "..", "..", "..");
 /** By default, Node.js uses the same debugger port for every process. */
 const FREE_PORT = "--inspect-port=0";
 /** Sends the signal before any Quorate module is loaded, and waits until the debugger is listening. */

@@ -224,7 +224,7 @@ test("a witness writes nothing", async () => {
 });
 
 describe("data pods on one Kubernetes node", () => {
-  const LEADER = { ...primary(2n), hasOneVersion: true };
+  const LEADER = primary(2n);
 
   async function sharedNode() {
     const mock = await release();
@@ -232,15 +232,12 @@ describe("data pods on one Kubernetes node", () => {
     return { mock, ...(await podOn(mock, "pg-0", { timeouts: { lastingMs: 0 } })) };
   }
 
-  test.for([
-    ["it steps down", { ...LEADER, role: "replica" }],
-    ["another version runs", { ...LEADER, hasOneVersion: false }],
-  ] as const)("are a warning of the primary until %s", async ([, state]) => {
+  test("are a warning of the primary until it steps down", async () => {
     const { adapter, codes, problems } = await sharedNode();
     adapter.update(LEADER);
     await expect.poll(codes).toEqual(["kubernetes_node_shared"]);
     expect(problems().every(isOnlyWarning)).toBe(true);
-    adapter.update(state);
+    adapter.update({ ...LEADER, role: "replica" });
     await expect.poll(codes).toEqual([]);
   });
 
