@@ -66,7 +66,8 @@ export async function writeFileDurably(file: DurableFile): Promise<void> {
     await Promise.all([(file.mustBeNew ? link : rename)(temporary, path), handle.close()]);
     if (file.mustBeNew) await rm(temporary);
   } catch (cause) {
-    await rm(temporary, { force: true });
+    // In a directory that cannot be searched, this fails too, for the same cause.
+    await Promise.allSettled([rm(temporary, { force: true })]);
     // The rest of a system error names the temporary file, and so differs in each attempt.
     throw new Failure("FILE_NOT_WRITTEN", `could not write file ${path}: ${errorMessage(cause).split(", ")[0]}`, {
       hint: "check the free disk space and the owner of the directory",

@@ -34,7 +34,7 @@ export class CredentialFile {
   private readonly path: string;
   private configured: Partial<Credentials>;
   private stored: StoredCredentials;
-  /** Writes share a temporary file. */
+  /** Each write starts from the result of the one before. */
   private readonly writes = new Mutex();
   private listener: () => void = () => undefined;
   /** Configured passwords that are not in effect yet. The next leader that has one applies it. */

@@ -38,3 +38,12 @@ test("a symbolic link is replaced and not followed", async () => {
   await writeFileDurably({ ...file, path });
   expect([await readFile(path, "utf8"), await readFile(target, "utf8")]).toEqual(["new", "old"]);
 });
+
+test("a path that is not in a directory fails with the cause of the write", async () => {
+  const parent = join(await tempDir(), "file");
+  await writeFile(parent, "");
+  await expect(writeFileDurably({ ...file, path: join(parent, "below") })).rejects.toMatchObject({
+    code: "FILE_NOT_WRITTEN",
+    cause: { code: "ENOTDIR", syscall: "open" },
+  });
+});
