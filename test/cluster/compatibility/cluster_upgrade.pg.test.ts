@@ -65,8 +65,11 @@ async function failOver(load: Load, leader: string): Promise<void> {
 }
 
 async function makeLeader(cluster: TestCluster, id: string): Promise<void> {
-  if ((await cluster.leader()) !== id)
-    expect(await paste(cluster, `quorate switchover --to ${id} --yes`)).toMatchObject({ code: 0 });
+  const leader = await cluster.leader();
+  // Only its own file lists a node that has joined.
+  const env = { QUORATE_CONFIG: cluster.configOf(leader) };
+  if (leader !== id)
+    expect(await paste(cluster, `quorate switchover --to ${id} --yes`, { env })).toMatchObject({ code: 0 });
   expect(await cluster.leader()).toBe(id);
 }
 
