@@ -87,7 +87,8 @@ export class Responder {
     const headers = { accept, ...(haproxyState === undefined ? {} : { "x-haproxy-server-state": haproxyState }) };
     // This process holds the listening socket, so no other program can be at the address.
     const options = {
-      host,
+      // This socket also accepts IPv4, and a host with IPv6 disabled has no address ::1.
+      host: host === "::" ? "127.0.0.1" : host,
       port,
       method,
       path,

@@ -1,4 +1,5 @@
 import { once } from "node:events";
+import { createServer as createHttpServer } from "node:http";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
@@ -36,4 +37,32 @@ test.each([
 
   responder.replaceSocket(null);
   expect(await early()).toBe(status);
+});
+
+test("a request on all addresses is passed on to the sidecar without IPv6", async () => {
+  const socket = createServer().listen({ port: 0 });
+  await once(socket, "listening");
+  const { port } = socket.address() as AddressInfo;
+  const response = (status: number) => ({ status, type: "application/json", body: "{}" });
+  const responder = new Responder({
+    https: () => null,
+    answer: ({ url }) => (url === "/replica" ? response(200) : null),
+    unavailable: () => response(503),
+    hasSidecar: () => true,
+    log: () => undefined,
+  });
+  onTestFinished(() => responder.replaceSocket(null));
+  responder.replaceSocket(socket);
+  responder.accept();
+  const early = connect(port, "127.0.0.1");
+  await once(early, "connect");
+  // Connections are accepted in order, so this response proves that the first one was.
+  expect((await fetch(`http://127.0.0.1:${port}/replica`)).status).toBe(200);
+
+  responder.replaceSocket(null);
+  const sidecar = createHttpServer((_, reply) => reply.end("{}")).listen(port, "127.0.0.1");
+  onTestFinished(() => void sidecar.close());
+  await once(sidecar, "listening");
+  early.write("GET /cluster HTTP/1.0\r\n\r\n");
+  expect((await text(early)).split(" ", 2)[1]).toBe("200");
 });
