@@ -131,12 +131,12 @@ test(
     thaw();
     await expectKept();
 
-    await cluster.killSidecar(leader);
+    await cluster.killNode(leader);
     const successor = await cluster.untilLeader([leader]);
     cluster.start(leader);
     await cluster.untilHealthy();
     if (successor !== old) await run(cluster, "switchover", "--to", old);
-    await cluster.killSidecar(old);
+    await cluster.killNode(old);
     await cluster.untilLeader([old]);
     cluster.start(old);
     await load.stopAndVerify();

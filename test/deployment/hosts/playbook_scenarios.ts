@@ -48,10 +48,13 @@ export const refusals: Scenario = {
     delete controller.nodes.n3;
     await controller.expectRefusal("member_not_in_inventory");
     controller.nodes.n3 = n3;
-    const invalid = { quorate_config: { postgres: { settings: { work_mem: "plenty" } } } };
-    assert.notEqual((await controller.tryPlaybook(`--limit quorate_nodes -e '${JSON.stringify(invalid)}'`)).code, 0);
+    // Without the current timings, the playbook would first lower them on the leader.
+    const override = (keys: object) =>
+      `-e '${JSON.stringify({ quorate_config: { timings: { detect: cluster.detect }, ...keys } })}'`;
+    const invalid = override({ postgres: { settings: { work_mem: "plenty" } } });
+    assert.notEqual((await controller.tryPlaybook(`--limit quorate_nodes ${invalid}`)).code, 0);
     for (const host of cluster.nodes.values()) await host.run("! grep plenty /etc/quorate/quorate.yaml");
-    assert.notEqual((await controller.tryPlaybook(`-e '{"quorate_config": {"policy": "plenty"}}'`)).code, 0);
+    assert.notEqual((await controller.tryPlaybook(override({ policy: "plenty" }))).code, 0);
     for (const host of cluster.hosts) await host.run("! grep plenty /etc/quorate/quorate.yaml");
     assert.deepEqual(await pids(cluster), before);
   },

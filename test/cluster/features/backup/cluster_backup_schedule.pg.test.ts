@@ -71,6 +71,9 @@ describe("backups with pgBackRest", await needsRepository("directory"), () => {
 
   test("a backup succeeds before the first checkpoint after a promotion has finished", async (context) => {
     const { cluster, leader, follower, command, job } = await clusterWithBackup(context);
+    // This overrides the sidecar's value, which would end that checkpoint within seconds.
+    await cluster.queryValue(follower, "alter system set checkpoint_completion_target = 0.9");
+    await cluster.queryValue(follower, "select pg_reload_conf()");
     await cluster.queryValue(leader, "create table dirty with (fillfactor = 10) as select generate_series(1, 50000)");
     await command("switchover", "--to", follower);
     const { term } = await cluster.untilHealthy();
