@@ -33,7 +33,7 @@ import { describeRisks, fittestOf, switchoverRisks, takeoverOf } from "../view/t
 import { reportsRecovery } from "../view/without_sql.js";
 import { pausePoolerClients } from "./pooler_pause.js";
 import { refuseLeaderTransfer } from "./replies.js";
-import { afterCheckpoint, beginCheckpoint } from "./switchover_checkpoint.js";
+import { afterCheckpoint, beginCheckpoint, lagsOnlyByCheckpoint } from "./switchover_checkpoint.js";
 
 /** Polls required after client access is closed. The first may have started while clients were still writing. */
 const POLLS_NEEDED = 2;
@@ -134,7 +134,7 @@ function considerDraining(ctx: StepContext, leading: Leading, leaderTransfer: Le
     const { pauseRequestedMs: _, ...rest } = leaderTransfer;
     return ctx.set({ leaderTransfer: { ...rest, waitsFor } });
   }
-  if (beginCheckpoint(ctx, leaderTransfer)) return;
+  if (beginCheckpoint(ctx, leading, leaderTransfer)) return;
   if (ctx.postgres.op === null && pausePoolerClients(ctx, leaderTransfer))
     drain(ctx, { ...leaderTransfer, to, stage: "draining", waitsFor: "" });
 }
@@ -274,6 +274,7 @@ function findTargetBlocker(ctx: StepContext, leading: Leading, to: NodeId): Bloc
   const unreplayed = (status.flushLsn ?? 0n) - (status.replayLsn ?? status.flushLsn ?? 0n);
   const behind = unflushed > unreplayed ? unflushed : unreplayed;
   if (behind <= LAG_CAUGHT_UP_BYTES) return null;
+  if (unflushed <= LAG_CAUGHT_UP_BYTES && lagsOnlyByCheckpoint(ctx, status)) return null;
   const paused = status.problems?.find(({ code }) => code === "replay_paused");
   return blocker(true, {
     code: "target_lags",

@@ -4,22 +4,41 @@
  * deadline: design/requests.md#switchover
  */
 
+import { LAG_CAUGHT_UP_BYTES } from "../limits.js";
+import type { NodeStatus } from "../messages/nodes.js";
 import type { OpId } from "../messages/postgres.js";
 import { hasPassed } from "../state/clock.js";
+import type { Leading } from "../state/leading.js";
 import type { LeaderTransfer } from "../state/operations.js";
 import type { StepContext } from "../state/step_context.js";
 import { pathFailures } from "../view/client_path.js";
 import { PROBE_KINDS } from "../view/health.js";
 import { isSuspended } from "../view/leadership.js";
 
+/** Four WAL segments of the default size. Even if they are full, they are replayed in about a second. */
+const CHECKPOINT_LAG_MAX_BYTES = 64n << 20n;
+
 /** Returns whether the switchover has to wait. */
-export function beginCheckpoint(ctx: StepContext, transfer: LeaderTransfer): boolean {
+export function beginCheckpoint(ctx: StepContext, { flushLsn }: Leading, transfer: LeaderTransfer): boolean {
   if (transfer.checkpoint !== undefined || transfer.firstPauseRequestedMs !== undefined) return false;
   const pacedMs = transfer.untilMs - ctx.nowMs;
   if (pacedMs <= 0 || isSick(ctx)) return false;
   const op = ctx.background({ kind: "checkpoint", purpose: { kind: "switchover", pacedMs } });
-  ctx.set({ leaderTransfer: { ...transfer, checkpoint: { op, sinceMs: ctx.nowMs }, waitsFor: "a checkpoint" } });
+  const checkpoint = { op, sinceMs: ctx.nowMs };
+  ctx.set({ leaderTransfer: { ...transfer, checkpoint, checkpointLsn: flushLsn, waitsFor: "a checkpoint" } });
   return true;
+}
+
+/**
+ * Whether a follower's replay has stood still since the checkpoint began, as it does behind a conflicting query. The
+ * checkpoint skips the rest of a WAL segment, which then counts as lag. Waiting would not reduce it, whereas the
+ * election ends the query.
+ */
+export function lagsOnlyByCheckpoint(ctx: StepContext, { flushLsn, replayLsn }: NodeStatus): boolean {
+  const start = ctx.volatile.leaderTransfer?.checkpointLsn;
+  if (start === undefined || flushLsn === null || replayLsn === null) return false;
+  const distance = replayLsn > start ? replayLsn - start : start - replayLsn;
+  return distance <= LAG_CAUGHT_UP_BYTES && flushLsn - replayLsn <= CHECKPOINT_LAG_MAX_BYTES;
 }
 
 /** Returns the request as it continues, or null while it waits for its checkpoint. */

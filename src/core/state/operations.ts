@@ -2,6 +2,7 @@ import type { CatchUpRequest } from "../messages/nodes.js";
 import type { OpId, PrimaryRestarted } from "../messages/postgres.js";
 import type { CommitRestoreRequest, CopyPromoted } from "../messages/restore.js";
 import type { NodeId } from "../ruleset/ruleset.js";
+import type { Lsn } from "../wal/lsn.js";
 import type { Term } from "../wal/position.js";
 import type { ForceRemoval } from "./election.js";
 
@@ -33,6 +34,8 @@ export interface LeaderTransfer {
   readonly polls: number;
   /** See `switchover_checkpoint.ts`. Absent until it has begun. */
   readonly checkpoint?: { readonly op: OpId; readonly sinceMs: number } | "ended";
+  /** The leader's flush position when that checkpoint began. */
+  readonly checkpointLsn?: Lsn;
   readonly forceRemoval?: ForceRemoval;
   /** Forced removal only: the lowest term that the removed side is unlikely to have used. */
   readonly minTerm?: Term | undefined;

@@ -25,8 +25,8 @@ async function started(context: TestContext, commitGuard = false) {
   return { cluster, leader, target, third, term: term ?? 0 };
 }
 
-async function switchOver({ home }: TestCluster, to: string) {
-  const args = ["switchover", "--to", to, "--deadline", "60s", "-c", home.config, "-o", "json"];
+async function switchOver({ home }: TestCluster, to: string, deadline = "60s") {
+  const args = ["switchover", "--to", to, "--deadline", deadline, "-c", home.config, "-o", "json"];
   const { code, stdout, stderr } = await quorate(args, 2 * HEAL_MS);
   expect(code, stdout + stderr).toBe(0);
   return JSON.parse(stdout) as { leader: string; term: number };
@@ -60,6 +60,22 @@ describe("a planned switchover", { timeout: 3 * HEAL_MS }, () => {
     await cluster.untilHealthy();
     expect(copies()).toBe(initialCopies);
     for (const id of cluster.ids) expect(await serverLog(cluster, id)).not.toContain("checkpoint_pace.conf");
+  });
+
+  test("does not wait for a query that holds up the replay of its own checkpoint", async (context) => {
+    const { cluster, leader, target } = await started(context);
+    await cluster.queryValue(leader, FILL);
+    // The checkpoint then skips almost a whole segment.
+    const end = await cluster.queryValue(leader, "select pg_switch_wal()");
+    await waitFor("the replay", HEAL_MS, async () => {
+      return (await cluster.queryValue(target, `select pg_last_wal_replay_lsn() >= '${end}'`)) === "true";
+    });
+    const report = await connect({ host: HOST, port: cluster.node(target).pgPort });
+    context.onTestFinished(() => disconnect(report));
+    await report.query("begin; select from big limit 1");
+    // The standby replays this lock only after max_standby_streaming_delay, which is 30 s.
+    await cluster.queryValue(leader, "alter table big add column more integer");
+    expect(await switchOver(cluster, target, "10s")).toMatchObject({ leader: target });
   });
 
   test("does not wait for a third node that is frozen, down or in crash recovery", async (context) => {

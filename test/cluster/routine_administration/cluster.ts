@@ -125,7 +125,10 @@ export class YearCluster {
     const { nodes, term, established } = await this.statusJson();
     const { tested } = this;
     const isServing = (node: StatusJson["nodes"][number]) =>
-      tested.sidecarRuns(node.id) && node.sidecar_pid === tested.sidecarOf(node.id).pid && node.postgres === "running";
+      tested.sidecarRuns(node.id) &&
+      node.sidecar_pid === tested.sidecarOf(node.id).pid &&
+      node.postgres === "running" &&
+      node.troubles?.some(({ code }) => code === "crash_recovery") !== true;
     // A removed node can remain in the status for a while.
     const members = nodes.filter(({ id }) => tested.ids.includes(id));
     return established && members.every((node) => node.reachable && node.term === term && isServing(node));

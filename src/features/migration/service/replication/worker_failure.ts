@@ -225,7 +225,7 @@ export async function workerFailure(client: Client, database: MigratedDatabase):
 
 export function workerFailed(database: MigratedDatabase, failure: WorkerFailure): MigrationRefused {
   const reason = `replication is failing: ${failureText(database.name, failure)}`;
-  return new MigrationRefused(reason, failure.next, "worker_failed");
+  return Object.assign(new MigrationRefused(reason, failure.next, "worker_failed"), { failure });
 }
 
 const CHECK_EVERY_MS = 500;

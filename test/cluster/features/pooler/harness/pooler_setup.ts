@@ -6,6 +6,7 @@ import { join } from "node:path";
 import type pg from "pg";
 import { onTestFinished } from "vitest";
 import type { ClusterConfig } from "../../../../../src/config/cluster_config.js";
+import { DETECT_DEFAULT_MS } from "../../../../../src/config/derive.js";
 import { Agent, type AgentOptions } from "../../../../../src/features/pooler/agent.js";
 import { type CheckOptions, checkPgBouncer } from "../../../../../src/features/pooler/service/check.js";
 import { Console } from "../../../../../src/features/pooler/service/console.js";
@@ -97,7 +98,7 @@ export async function poolerSetup(existing: (at: Record<Server, string>) => Exis
   const nodes = (["n1", "n2"] as const).map((id) => {
     return { id, host: HOST, port: sidecars[id].port, data_dir: directory, postgres: { port: ports[id] } };
   });
-  const config = { cluster: "shop", nodes } as unknown as ClusterConfig;
+  const config = { cluster: "shop", nodes, timings: { detect_ms: DETECT_DEFAULT_MS } } as unknown as ClusterConfig;
   const databases = join(directory, "databases.ini");
   const logged: string[] = [];
   let route = "";
