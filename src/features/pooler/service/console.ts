@@ -62,6 +62,19 @@ export class Console {
   }
 }
 
+export interface Settings {
+  readonly version: string;
+  /** From SHOW CONFIG. */
+  readonly config: ReadonlyMap<string, unknown>;
+}
+
+export async function readSettings(console: Console): Promise<Settings> {
+  const [versionRow] = await console.query("SHOW VERSION");
+  const version = /\d+(\.\d+)+/.exec(String(versionRow?.version))?.[0] ?? "";
+  const config = new Map((await console.query("SHOW CONFIG")).map(({ key, value }) => [String(key), value]));
+  return { version, config };
+}
+
 /** Whether PgBouncer returned an error, as opposed to a connection failure. */
 const isServerError = (error: unknown): error is Error => error instanceof pg.DatabaseError;
 

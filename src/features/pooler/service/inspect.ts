@@ -4,7 +4,7 @@ import { realpath } from "node:fs/promises";
 import { errorMessage } from "../../../platform/errors.js";
 import type { HostPort } from "../decide/node_view.js";
 import { checkAuthDatabase } from "./auth_database.js";
-import type { Console, Row } from "./console.js";
+import { type Console, type Row, readSettings } from "./console.js";
 import {
   addressOf,
   type ConfiguredLine,
@@ -57,9 +57,7 @@ export interface Inspection {
 /** @throws if the console breaks. */
 export async function inspect(options: InspectOptions): Promise<Inspection> {
   const { console, file, holdMs } = options;
-  const [versionRow] = await console.query("SHOW VERSION");
-  const version = /\d+(\.\d+)+/.exec(String(versionRow?.version))?.[0] ?? "";
-  const config = new Map((await console.query("SHOW CONFIG")).map(({ key, value }: Row) => [String(key), value]));
+  const { version, config } = await readSettings(console);
   const users = await console.query("SHOW USERS");
   const all = await console.query("SHOW DATABASES");
   const databases = all.filter(({ name }) => name !== "pgbouncer" && name !== MARKER);

@@ -6,7 +6,7 @@
 import { withHint } from "../../../core/failure.js";
 import { errorMessage } from "../../../platform/errors.js";
 import type { HostPort } from "../decide/node_view.js";
-import { Console, type ConsoleAddress, formatClients, SpareConsole, socketOf } from "./console.js";
+import { Console, type ConsoleAddress, formatClients, readSettings, SpareConsole, socketOf } from "./console.js";
 import type { DatabaseLine } from "./database_lines.js";
 import { errorFinding, type Finding } from "./finding.js";
 import { Guard } from "./guard.js";
@@ -161,6 +161,7 @@ export class PgBouncerController {
       });
     if (inspection === null || changes !== this.changes) return null;
     this.ownsFallback = inspection.ownsFallback;
+    this.route.adaptTo(inspection);
     // A different stamp means that the file was replaced, for example from a backup, and may name a former leader.
     if (!inspection.isLoaded || inspection.stamp !== this.route.stamp) this.route.invalidate();
     return inspection;
@@ -270,7 +271,8 @@ export class PgBouncerController {
   }
 
   /** With `--reads`, the include file also changes when the followers do. */
-  private describeReadRoute({ readers }: Targets): string {
+  private describeReadRoute(targets: Targets): string {
+    const { readers } = this.route.usableTargets(targets);
     if (this.options.reads.length === 0) return "";
     return `, reads to ${readers.length === 0 ? "the same server" : readers.map(({ host }) => host).join(" and ")}`;
   }
@@ -286,6 +288,7 @@ export class PgBouncerController {
     this.guard?.disarm();
     this.guard?.close();
     await this.setGuard();
+    if (this.options.reads.length > 0) this.route.adaptTo(await readSettings(console));
     // The route is loaded after each connect, and with it the files.
     await this.tlsFiles.remember(console, this.pid);
     this.spare.prepare();

@@ -6,7 +6,8 @@
 
 import { randomBytes } from "node:crypto";
 import { errorMessage } from "../../../platform/errors.js";
-import { type Console, tryCommand } from "./console.js";
+import { compareVersion } from "../../../platform/tested_versions.js";
+import { type Console, type Settings, tryCommand } from "./console.js";
 import type { DatabaseLine } from "./database_lines.js";
 import { errorFinding, type Finding, warningFinding } from "./finding.js";
 import { copiedLines, hostsText, MARKER, markerLine, type ReadName, type Targets, writeHosts } from "./hosts_file.js";
@@ -24,6 +25,7 @@ export class RouteLoader {
   /** The stamp of the include file that this agent wrote last. */
   stamp: string | null = null;
   private problem: Finding | null = null;
+  private acceptsHostList = true;
 
   constructor(
     private readonly file: string,
@@ -37,6 +39,16 @@ export class RouteLoader {
     if (this.rejected === null || this.rejected !== this.lines) return problems;
     const what = "PgBouncer rejected a line of the --databases file. The previous database lines stay in effect";
     return [...problems, errorFinding("databases_file_rejected", what, "correct the line that PgBouncer's log names")];
+  }
+
+  /** Before 1.25, PgBouncer compares a server's certificate with the whole list of hosts, and rejects every server. */
+  adaptTo({ version, config }: Settings): void {
+    this.acceptsHostList = config.get("server_tls_sslmode") !== "verify-full" || compareVersion(version, "1.25") >= 0;
+  }
+
+  /** The part of the targets that this PgBouncer can use. */
+  usableTargets(targets: Targets): Targets {
+    return this.acceptsHostList ? targets : { ...targets, readers: targets.readers.slice(0, 1) };
   }
 
   isLoaded(targets: Targets): boolean {
@@ -55,7 +67,8 @@ export class RouteLoader {
   }
 
   /** @returns whether PgBouncer uses these targets now. @throws if the console connection fails. */
-  async load(console: Console, targets: Targets): Promise<boolean> {
+  async load(console: Console, desired: Targets): Promise<boolean> {
+    const targets = this.usableTargets(desired);
     const lines = this.usable;
     let loaded = await this.reload(console, targets, lines);
     if (loaded) this.accepted = lines;
@@ -73,7 +86,7 @@ export class RouteLoader {
   }
 
   private text(targets: Targets): string {
-    return hostsText(targets, this.reads, this.usable);
+    return hostsText(this.usableTargets(targets), this.reads, this.usable);
   }
 
   private async reload(console: Console, targets: Targets, lines: readonly DatabaseLine[]): Promise<boolean> {

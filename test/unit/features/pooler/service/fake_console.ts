@@ -12,6 +12,9 @@ const DONE = Buffer.concat([message("C", text("DONE")), READY]);
 /** A fake PgBouncer admin console that proxies no connections. */
 export class FakeConsole {
   readonly queries: string[] = [];
+  version = "1.25.0";
+  /** Further rows of SHOW CONFIG. */
+  config: readonly Row[] = [];
   /** The rows of SHOW SERVERS. PAUSE does not return while a server is linked to a client. */
   servers: readonly Row[] = [];
   clients: readonly Row[] = [];
@@ -87,7 +90,8 @@ export class FakeConsole {
         ...addressOf(line),
       }));
     const rows = new Map<string, readonly Row[]>([
-      ["SHOW CONFIG", [{ key: "conffile", value: join(this.address.directory, "pgbouncer.ini") }]],
+      ["SHOW CONFIG", [{ key: "conffile", value: join(this.address.directory, "pgbouncer.ini") }, ...this.config]],
+      ["SHOW VERSION", [{ version: `PgBouncer ${this.version}` }]],
       ["SHOW SERVERS", this.servers],
       ["SHOW CLIENTS", this.clients],
       ["SHOW DATABASES", this.databases],

@@ -23,6 +23,20 @@ async function startController(file = "quorate.ini") {
   return { pgbouncer, controller, file: options.file, reads: options.reads };
 }
 
+test.each([
+  ["1.24.1", "verify-full", "10.0.0.2"],
+  ["1.24.1", "verify-ca", "10.0.0.2,10.0.0.3"],
+  ["1.25.0", "verify-full", "10.0.0.2,10.0.0.3"],
+])("PgBouncer %s with %s gets the hosts %s for reads", async (version, mode, hosts) => {
+  const { pgbouncer, controller, file } = await startController();
+  pgbouncer.version = version;
+  pgbouncer.config = [{ key: "server_tls_sslmode", value: mode }];
+  const readers = ["10.0.0.2", "10.0.0.3"].map((host) => ({ host, port: 5432 }));
+  controller.setDesiredState({ hold: false, targets: { ...N1, readers } });
+  expect(await controller.consoleIfRouted()).not.toBeNull();
+  expect(/^shop_ro .*host='?([\d.,]+)/m.exec(await readFile(file, "utf8"))?.[1]).toBe(hosts);
+});
+
 test("resumes clients if the agent stops while switching to the next leader", async () => {
   const { pgbouncer, controller } = await startController();
   controller.setDesiredState({ hold: true, targets: N1 });
