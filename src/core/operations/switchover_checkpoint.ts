@@ -15,7 +15,7 @@ import { pathFailures } from "../view/client_path.js";
 import { PROBE_KINDS } from "../view/health.js";
 import { isSuspended } from "../view/leadership.js";
 
-/** Four WAL segments of the default size. Even if they are full, they are replayed in about a second. */
+/** Four WAL segments of the default size. This bounds the WAL that the target replays while clients wait. */
 const CHECKPOINT_LAG_MAX_BYTES = 64n << 20n;
 
 /** Returns whether the switchover has to wait. */

@@ -1,7 +1,9 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { readSettings } from "../../../../../src/features/pooler/service/console.js";
 import { hostsText } from "../../../../../src/features/pooler/service/hosts_file.js";
+import type { Inspection } from "../../../../../src/features/pooler/service/inspect.js";
 import { PgBouncerController } from "../../../../../src/features/pooler/service/pgbouncer_controller.js";
 import { FakeConsole } from "./fake_console.js";
 
@@ -35,6 +37,21 @@ test.each([
   controller.setDesiredState({ hold: false, targets: { ...N1, readers } });
   expect(await controller.consoleIfRouted()).not.toBeNull();
   expect(/^shop_ro .*host='?([\d.,]+)/m.exec(await readFile(file, "utf8"))?.[1]).toBe(hosts);
+});
+
+test("reads move to one host when an older PgBouncer is reloaded with verify-full", async () => {
+  const { pgbouncer, controller, file } = await startController();
+  pgbouncer.version = "1.24.1";
+  const readers = ["10.0.0.2", "10.0.0.3"].map((host) => ({ host, port: 5432 }));
+  const hasBothHosts = async () => {
+    controller.setDesiredState({ hold: false, targets: { ...N1, readers } });
+    expect(await controller.consoleIfRouted()).not.toBeNull();
+    return (await readFile(file, "utf8")).includes("10.0.0.2,10.0.0.3");
+  };
+  expect(await hasBothHosts()).toBe(true);
+  pgbouncer.config = [{ key: "server_tls_sslmode", value: "verify-full" }];
+  await controller.observe(async (console) => (await readSettings(console)) as Inspection);
+  expect(await hasBothHosts()).toBe(false);
 });
 
 test("resumes clients if the agent stops while switching to the next leader", async () => {
