@@ -227,6 +227,8 @@ export class Node {
   }
 
   async tryPromote(term: Term, options: PromoteOverrides = {}) {
+    // A standby whose upstream is down starts a short-lived walreceiver at intervals, which would refuse the promotion.
+    if (options.position === undefined) await this.revoke();
     return promote({
       session: this.session,
       slotSession: this.session,
