@@ -51,6 +51,8 @@ describe("routes", firstSkip(NEEDS_KUBERNETES, await needsLastRelease()), () => 
         await run(release.command("helm", "rollback", "pg", "1", TIMEOUT));
       }),
     );
-    expect(await poolerSlice(".metadata.name")).toBe("");
+    const selector = await release.kubectl("get", "service", "pg-pooler", "-o", "jsonpath={.spec.selector}");
+    expect(JSON.parse(selector)).toMatchObject({ "app.kubernetes.io/component": "pooler" });
+    await eventually("the slice to be emptied", async () => assert.equal(await poolerSlice(".endpoints[*]"), ""));
   });
 });
