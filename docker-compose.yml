@@ -34,6 +34,8 @@ services:
     restart: unless-stopped
     entrypoint: ["tini", "--", "/pooler/start.sh"]
     command: []
+    # After SIGTERM, PgBouncer would wait for the agent's console connection. SIGINT waits only for transactions.
+    stop_signal: SIGINT
     healthcheck: { test: ["CMD", "bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/6432"] }
     ports: ["127.0.0.1:6432:6432"]
     depends_on:

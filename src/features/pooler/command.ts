@@ -36,7 +36,8 @@ With TLS, configure the certificate from \`quorate tls init --pooler\`, which ca
 On SIGTERM or Ctrl-C, the agent resumes the clients and exits.
 
 --drain runs in addition to the agent, and waits at least 5 s. After the duration, it closes the remaining clients
-between their transactions, which takes at most another 20 s. Stop PgBouncer afterwards: databases may stay paused.`;
+between their transactions, which takes at most another 20 s. Stop PgBouncer afterwards: databases may stay paused.
+Use SIGINT, because after SIGTERM, PgBouncer 1.23 and later wait for the agent to disconnect.`;
 
 /** The interval at which the configuration and certificates are reloaded. */
 const RELOAD_INTERVAL_MS = 3_000;

@@ -27,6 +27,9 @@ test("its commands start a cluster that accepts clients, and build the image", O
   await vi.waitFor(() => run(status), PATIENTLY);
   expect(await run(connect)).toMatch(/^ f$/m);
 
+  await run("docker compose stop pooler");
+  expect(await run("docker compose ps --all --format '{{.ExitCode}}' pooler")).toBe("0\n");
+
   const version = await run(`${block(PAGE, "Production", "sh")}echo "$IMAGE"; docker run --rm "$IMAGE" version`);
   expect(version.split("\n")).toContain(imageOf(LOCAL_NAME, "18"));
 });

@@ -66,7 +66,14 @@ spec:
           readinessProbe: { tcpSocket: { port: postgres }, periodSeconds: 2 }
           lifecycle:
             preStop:
-              exec: { command: [quorate, pooler, --file, {{ $include }}, --drain, {{ int .Values.pooler.drainSeconds }}s] }
+              exec:
+                command:
+                  - sh
+                  - -c
+                  # After SIGTERM alone, PgBouncer would wait for the agent's console connection, and the agent stops last.
+                  - |
+                    trap 'kill -INT $(pidof pgbouncer)' EXIT
+                    quorate pooler --file {{ $include }} --drain {{ int .Values.pooler.drainSeconds }}s
           resources: {{ toJson .Values.pooler.resources }}
           volumeMounts: *mounts
         {{- range .Values.pooler.extraContainers }}

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
 import { errorCode } from "../../../unit/cli/cli_run.js";
-import { attempt, eventually, run } from "./commands.js";
+import { attempt, during, eventually, run } from "./commands.js";
 import { EVENTS } from "./events.js";
-import { expectEventPasses, NEEDS_KUBERNETES, sharedTestbed } from "./fixture.js";
+import { expectEventPasses, expectNoLoss, NEEDS_KUBERNETES, sharedTestbed } from "./fixture.js";
 import { type Pod, TIMEOUT } from "./release.js";
 import { testSidecarFailures } from "./sidecar_failures.js";
 import { VALUES } from "./testbed.js";
@@ -68,6 +68,30 @@ describe("helm install", NEEDS_KUBERNETES, () => {
     await expect(release.upgrade(values)).rejects.toThrow("pg-validate");
     expect(await release.kubectl("logs", "job/pg-validate")).toContain(name);
     expect(await published()).toEqual(before);
+  });
+
+  test("pooler-stop: PgBouncer exits after the drain without being killed, and clients see no error", async () => {
+    const { release } = testbed();
+    const pod = `pod/${(await release.pods("pooler"))[0]!.name}`;
+    // A finalizer keeps the status of the deleted pod.
+    const finalizers = (names: string[]) =>
+      release.command(
+        "kubectl",
+        "patch",
+        pod,
+        "--type=merge",
+        "-p",
+        JSON.stringify({ metadata: { finalizers: names } }),
+      );
+    const exitCode = () =>
+      release.kubectl("get", pod, "-o", "jsonpath={.status.containerStatuses[0].state.terminated.exitCode}");
+    await expectNoLoss(testbed(), { errorFree: true }, () =>
+      during({ apply: finalizers(["quorate/test"]), revert: finalizers([]) }, async () => {
+        await release.kubectl("delete", pod, "--wait=false");
+        await eventually("PgBouncer to exit", async () => assert.notEqual(await exitCode(), ""));
+        expect(await exitCode()).toBe("0");
+      }),
+    );
   });
 
   test("budget: allows one eviction and refuses a second", async () => {
