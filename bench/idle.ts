@@ -22,12 +22,14 @@ import {
   sidecarUsage,
 } from "./process_usage.js";
 import { fillDatabases } from "./scale_sizes.js";
+import { measureStart, type Start, summarizeStarts } from "./sidecar_start.js";
 import { quantile, rounded } from "./statistics.js";
 
 /**
- * Measures what an idle, healthy cluster costs: the CPU time and memory of its sidecars (unless `--seconds 0`), and then
- * the CPU time of frequent commands. `--beside DIR` measures another version at the same time, and `--checkout DIR`
- * replaces this one. DIR is a built checkout, or an unpacked tarball, which runs on its own Node.js.
+ * Measures what an idle, healthy cluster costs: the CPU time and memory of its sidecars (unless `--seconds 0`), the
+ * start of one, and the CPU time of frequent commands. `--beside DIR` measures another version at the same time, and
+ * `--checkout DIR` replaces this one.
+ * DIR is a built checkout, or an unpacked tarball, which runs on its own Node.js.
  * With `--monitored on`, the sidecars serve health checks and metrics meanwhile.
  */
 
@@ -61,19 +63,40 @@ async function measure(bench: Bench): Promise<Result> {
   const program = ownDir === "" ? quorateCommand() : programIn(ownDir);
   const other = otherDir === "" ? null : programIn(otherDir);
   const cluster = await startCluster(bench, { entryPoint: await scriptFor(program, bench.home.dir) });
-  const [summary = null, beside = null] = seconds === 0 ? [] : await measureSidecars(bench, cluster, other, seconds);
+  const { costs, starts } = await withClusters(bench, cluster, other, async (clusters) => ({
+    costs: seconds === 0 ? [] : await measureSidecars(bench, clusters, seconds),
+    starts: await measureStarts(bench, clusters, rounds),
+  }));
   return {
     schema: "quorate.bench/1",
     bench: "idle",
     machine: describeMachine(bench.binaries),
     settings: { nodes: cluster.plan.nodes.length, seconds, rounds },
-    summary,
-    beside,
+    summary: costs[0] ?? null,
+    beside: costs[1] ?? null,
+    start: starts[0],
+    beside_start: starts[1],
     commands: await measureCommands(bench, program, other, rounds),
   };
 }
 
-async function measureSidecars(bench: Bench, own: LocalCluster, other: string | null, seconds: number) {
+/** Passes this version's cluster to `use`, followed by a cluster of the other version, if there is one. */
+async function withClusters<T>(
+  bench: Bench,
+  own: LocalCluster,
+  other: string | null,
+  use: (clusters: readonly LocalCluster[]) => Promise<T>,
+): Promise<T> {
+  if (other === null) return use([own]);
+  const home = await createClusterDir(join(bench.home.dir, "beside"));
+  try {
+    return await use([own, await startCluster({ ...bench, home }, { entryPoint: await scriptFor(other, home.dir) })]);
+  } finally {
+    for (const left of await destroyLocalCluster(home)) bench.log(`could not clean up: ${left}`);
+  }
+}
+
+async function measureSidecars(bench: Bench, clusters: readonly LocalCluster[], seconds: number) {
   const isMonitored = choicesFlag(bench.flags, "monitored", ["on", "off"]).includes("on");
   const costOf = async (cluster: LocalCluster, postmasters: readonly number[]) => {
     bench.log(`measuring for ${WARM_UP_SECONDS} s, and then for ${seconds} s`);
@@ -91,16 +114,19 @@ async function measureSidecars(bench: Bench, own: LocalCluster, other: string | 
     return { ...sidecar, postgres_cpu_percent: postgres, failsafe };
   };
   // One cluster at a time, because the combined load can cause a failover.
-  const ownPostmasters = await createDatabases(bench, own);
-  if (other === null) return [await costOf(own, ownPostmasters)];
-  const home = await createClusterDir(join(bench.home.dir, "beside"));
-  try {
-    const beside = await startCluster({ ...bench, home }, { entryPoint: await scriptFor(other, home.dir) });
-    const postmasters = await createDatabases(bench, beside);
-    return await Promise.all([costOf(own, ownPostmasters), costOf(beside, postmasters)]);
-  } finally {
-    for (const left of await destroyLocalCluster(home)) bench.log(`could not clean up: ${left}`);
+  const prepared: [LocalCluster, number[]][] = [];
+  for (const cluster of clusters) prepared.push([cluster, await createDatabases(bench, cluster)]);
+  return Promise.all(prepared.map(([cluster, postmasters]) => costOf(cluster, postmasters)));
+}
+
+/** The versions alternate, so that both see the same changes of the machine's speed. */
+async function measureStarts(bench: Bench, clusters: readonly LocalCluster[], rounds: number) {
+  const runs = clusters.map((cluster) => ({ cluster, starts: [] as Start[] }));
+  for (let round = 1; round <= rounds; round++) {
+    bench.log(`starts: round ${round} of ${rounds}`);
+    for (const { cluster, starts } of runs) starts.push(await measureStart(bench, cluster));
   }
+  return runs.map(({ starts }) => summarizeStarts(starts));
 }
 
 /** Adds databases until there are `--databases`. @returns the process IDs of the postmasters. */
@@ -137,7 +163,7 @@ async function measureCpuMs({ home, signal }: Bench, command: readonly string[])
   return ((user ?? Number.NaN) + (system ?? Number.NaN)) * 1000;
 }
 
-function render({ summary, beside, commands }: Result): string {
+function render({ summary, beside, start, beside_start, commands }: Result): string {
   const lines: string[] = [];
   for (const [name, cost] of Object.entries({ "idle sidecar": summary, "other version": beside })) {
     if (cost === null) continue;
@@ -153,6 +179,9 @@ function render({ summary, beside, commands }: Result): string {
       ...(cost.failsafe === undefined ? [] : [`  its failsafe process: ${formatUsage(cost.failsafe)}`]),
     );
   }
+  for (const [name, times] of Object.entries({ "start of a sidecar": start, "other version": beside_start }))
+    if (times !== undefined)
+      lines.push(`${name}: median ${times.median_ms} ms, worst ${times.worst_ms} ms, ${times.cpu_ms} ms of CPU time`);
   lines.push("median CPU time per command");
   for (const { command, cpu_ms, beside_cpu_ms } of commands) {
     const other = beside_cpu_ms === undefined ? "" : `, other version ${beside_cpu_ms} ms`;

@@ -105,12 +105,17 @@ const idleCost = z
   })
   .nullable();
 
+/** From the start of a follower's sidecar until the cluster is healthy. `cpu_ms` is a median. */
+const sidecarStart = z.object({ median_ms: ms, worst_ms: ms, cpu_ms: ms }).optional();
+
 export const benchIdleShape = z.looseObject({
   ...bench,
   bench: z.literal("idle"),
   summary: idleCost,
   /** The other version, with `--beside`. */
   beside: idleCost,
+  start: sidecarStart,
+  beside_start: sidecarStart,
   /** Medians. */
   commands: z.array(z.looseObject({ command: z.string(), cpu_ms: ms, beside_cpu_ms: ms.optional() })),
 });

@@ -75,7 +75,7 @@ function sum(values: readonly number[]): number {
 }
 
 /** Excludes exited children. */
-async function cpuSeconds(pid: number): Promise<number> {
+export async function cpuSeconds(pid: number): Promise<number> {
   return sum((await cpuTimes(pid)).slice(0, 2));
 }
 
