@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { readdir } from "node:fs/promises";
+import { readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test, vi } from "vitest";
 import { rewindMarkerPath } from "../../../src/postgres/data_directory/data_dir.js";
@@ -53,18 +53,23 @@ describe("a diverged former leader rejoins with pg_rewind", NEEDS_REWIND, () => 
   test("is rewound although it has no checkpoint on its own timeline, which no node needed", async () => {
     const cluster = shared();
     const before = await cluster.untilHealthy();
-    // PostgreSQL spreads the checkpoint of these 2,000 pages over minutes.
     await cluster.queryValue(
       before.leader,
       "create table dirty with (fillfactor = 10) as select repeat('x', 900) from generate_series(1, 2000); update dirty set repeat = 'y'",
     );
-    expect((await quorate(["switchover", "-c", cluster.home.config])).code).toBe(0);
+    const [target = ""] = cluster.others(before.leader);
+    // The first checkpoint after a promotion takes only seconds. It fails while this file exists.
+    const obstacle = join(cluster.node(target).dataDir, "pgdata", "pg_logical", "mappings", "map-invalid");
+    await writeFile(obstacle, "");
+    expect((await quorate(["switchover", "--to", target, "-c", cluster.home.config])).code).toBe(0);
     const { leader, term } = await cluster.untilHealthy();
     const load = await loadOn(cluster);
+    expect(leader).toBe(target);
     expect(Number(await cluster.queryValue(leader, CHECKPOINTED))).toBeLessThan(term ?? 0);
     const count = (mark: string) => cluster.logEvents(leader, mark).length;
     const [rewinds, clones] = [count("rewound"), count("cloning")];
     await diverge(cluster, load, `${REMOVES_FILE}; update dirty set repeat = 'lost' where ctid < '(9,0)'`);
+    await rm(obstacle);
     cluster.start(leader);
     await cluster.untilHealthy();
     expect([count("rewound"), count("cloning")]).toEqual([rewinds + 1, clones]);
