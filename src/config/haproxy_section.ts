@@ -1,5 +1,5 @@
 /** The HAProxy configuration that Quorate recommends. `npm run generate:reference` copies it to the manual and deploy/. */
-import { haproxyTimers } from "./haproxy_timers.js";
+import { type HaproxyTimers, haproxyTimers } from "./haproxy_timers.js";
 
 /** A string is a placeholder in a template. */
 export type Port = number | string;
@@ -18,6 +18,8 @@ export interface HaproxyOptions {
   readonly path?: string | undefined;
   /** Checks over HTTPS, and trusts the CA in this file. */
   readonly caFile?: string | undefined;
+  /** Replaces the timers that follow from the other options. */
+  readonly timers?: HaproxyTimers;
 }
 
 /**
@@ -33,13 +35,11 @@ export function haproxySection(
   kind: "write" | "read",
   bind: string,
   nodes: readonly ProxiedNode[],
-  { detectMs, caFile, spansRegions = false, path = kind === "write" ? "/primary" : "/replica" }: HaproxyOptions = {},
+  options: HaproxyOptions = {},
 ): string {
-  const { timeouts, checks, serverKeepalives } = haproxyTimers({
-    kind,
-    detectMs,
-    connectsSlowly: spansRegions || caFile !== undefined,
-  });
+  const { detectMs, caFile, spansRegions = false, path = kind === "write" ? "/primary" : "/replica" } = options;
+  const { timeouts, checks, serverKeepalives } =
+    options.timers ?? haproxyTimers({ kind, detectMs, connectsSlowly: spansRegions || caFile !== undefined });
   const directives = [
     `bind ${bind}`,
     "mode tcp",

@@ -26,12 +26,12 @@ export function proxyFiles(): Record<string, string> {
     pgPort: "{{ item.port }}",
     httpPort: "{{ item.http_port }}",
   };
-  const roleSection = (kind: "write" | "read", spansRegions = false) =>
-    haproxySection(kind, `*:{{ quorate_haproxy_${kind}_port }}`, [item], { spansRegions });
-  const roleHaproxy = [
-    `{% if quorate_haproxy_connects_slowly | bool %}\n${roleSection("write", true)}{% else %}\n${roleSection("write")}{% endif %}\n`,
-    roleSection("read"),
-  ];
+  const roleHaproxy = (["write", "read"] as const).map((kind) => {
+    const of = (name: string) => `{{ timers.${kind}.${name} }}`;
+    const timeouts = [`timeout connect ${of("connect_ms")}ms`, "timeout check 1s", `retries ${of("retries")}`];
+    const timers = { timeouts, checks: of("checks"), serverKeepalives: of("server_keepalives") };
+    return haproxySection(kind, `*:{{ quorate_haproxy_${kind}_port }}`, [item], { timers });
+  });
   const roleKeepalived = keepalivedConfig({
     address: "{{ quorate_virtual_ip }}",
     device: "{{ quorate_virtual_ip_interface }}",

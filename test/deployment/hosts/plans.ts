@@ -1,6 +1,7 @@
 /** The installations that `test:hosts` makes, each with the scenarios that run on it. */
 import { allHostsLost, backupEnabled, installOnEmptyHosts } from "./backup_scenarios.js";
 import type { HostCluster } from "./cluster.js";
+import { timersFollowDetect } from "./haproxy_scenarios.js";
 import { installSingleNode, installWithNpm, installWithRole, installWithWitness } from "./installations.js";
 import { installForOverload, OVERLOAD } from "./overload_scenarios.js";
 import * as playbook from "./playbook_scenarios.js";
@@ -60,7 +61,7 @@ export const PLANS: readonly Plan[] = [
   {
     name: "three hosts with proxies and a virtual IP address",
     install: installWithVirtualIp,
-    parts: { https: [httpsRequired], "virtual-ip": [playbook.secondRun, ...VIRTUAL_IP] },
+    parts: { https: [timersFollowDetect, httpsRequired], "virtual-ip": [playbook.secondRun, ...VIRTUAL_IP] },
   },
   { name: "a single node", install: installSingleNode, parts: { "single-node": [playbook.secondRun] } },
 ];
