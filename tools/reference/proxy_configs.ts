@@ -18,13 +18,15 @@ export interface VirtualIpOptions {
   /** HOST:PORT of each member's health checks. */
   readonly sidecars: readonly string[];
   readonly routerId?: number | string;
+  /** The seconds without a primary after which a host offers the address to others. They must outlast a failover. */
+  readonly primaryFall?: number | string;
   /** Where `VIRTUAL_IP_CHECK` is installed. */
   readonly script?: string;
 }
 
 /** One host's keepalived.conf. All hosts have the same priority, so one that returns does not take the address back. */
 export function keepalivedConfig(options: VirtualIpOptions): string {
-  const { routerId = 51, script = "/usr/libexec/keepalived/quorate-vip-check" } = options;
+  const { routerId = 51, primaryFall = 5, script = "/usr/libexec/keepalived/quorate-vip-check" } = options;
   const sidecars = options.sidecars.join(" ");
   return `global_defs {
     vrrp_version 3
@@ -39,7 +41,7 @@ vrrp_script quorate_eligible {
 vrrp_script quorate_primary {
     script "${script} primary ${sidecars}"
     timeout 3
-    fall 5
+    fall ${primaryFall}
     weight -50
 }
 vrrp_instance quorate {

@@ -39,6 +39,7 @@ export function proxyFiles(): Record<string, string> {
     proxyPort: "{{ quorate_virtual_ip_port }}",
     sidecars: ["{{ quorate_virtual_ip_sidecars | join(' ') }}"],
     routerId: "{{ quorate_virtual_ip_router_id }}",
+    primaryFall: "{{ [5, (quorate_detect_ms | int / 1000) | round(0, 'ceil') | int + 3] | max }}",
   });
   const manualKeepalived = keepalivedConfig({
     address: "10.0.0.100/24",
