@@ -1,5 +1,6 @@
 /** The image without capabilities and with the default timings. The leader has half a CPU. */
 import { afterAll, beforeAll, expect, onTestFailed, test } from "vitest";
+import { clusterState } from "../../../src/core/status/cluster_state.js";
 import { statusShape } from "../../../src/json_output/schemas.js";
 import type { ConnectTarget } from "../../../src/local_cluster/client.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
@@ -22,12 +23,15 @@ let primary: ConnectTarget;
 const status = async () =>
   statusShape.parse(JSON.parse(await cluster.command(leader, ["quorate", "status", "-o", "json"])));
 
+/** `status` exits with 1 until the takeover checks of a new standby have run, too. */
+const untilHealthy = () => cluster.healthy((current) => clusterState(current) === "healthy");
+
 beforeAll(async () => {
   if (NO_DOCKER !== null) return;
   await buildCurrentImage();
   cluster = await ContainerCluster.create({ limited: true });
   await cluster.up(CURRENT_IMAGE);
-  ({ leader } = await cluster.healthy());
+  ({ leader } = await untilHealthy());
   const { pgPort } = cluster.nodes.find(({ id }) => id === leader) ?? expect.unreachable();
   primary = { host: HOST, port: pgPort, password: await cluster.password() };
   await docker("update", "--cpus=0.5", await cluster.containerId(leader));
@@ -41,7 +45,7 @@ function keepsTermAndSession(name: string, run: () => Promise<void>, skipped: st
     onTestFailed(async () => void process.stderr.write(`${await cluster.logs()}\n`));
     const { term } = await status();
     log(`${name}: the longest wait was ${await withSurvivingSession(primary, run)} s`);
-    await cluster.healthy();
+    await untilHealthy();
     const after = await status();
     log(JSON.stringify(after.hosts));
     expect(after).toMatchObject({
