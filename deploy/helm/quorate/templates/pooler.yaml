@@ -71,9 +71,8 @@ spec:
                   - sh
                   - -c
                   # After SIGTERM alone, PgBouncer would wait for the agent's console connection, and the agent stops last.
-                  - |
-                    trap 'kill -INT $(pidof pgbouncer)' EXIT
-                    quorate pooler --file {{ $include }} --drain {{ int .Values.pooler.drainSeconds }}s
+                  # After both signals it exits at once, so a drain that fails must send none.
+                  - quorate pooler --file {{ $include }} --drain {{ int .Values.pooler.drainSeconds }}s && kill -INT $(pidof pgbouncer)
           resources: {{ toJson .Values.pooler.resources }}
           volumeMounts: *mounts
         {{- range .Values.pooler.extraContainers }}
