@@ -82,7 +82,7 @@ quorate_endpoints: >-
         'id': id, 'host': '[' ~ node.host ~ ']' if ':' in node.host else node.host,
         'port': node.postgres.port | default(5432), 'http_port': node.http.port | default(8008),
         'https': node.http.https | default('disabled'), 'has_http_cert': node.http.cert is defined,
-        'region': node.labels.region | default(''),
+        'region': node.labels.region | default(''), 'detect': node.timings.detect | default('1500ms', true),
         'witness': node.witness | default(false) | bool, 'observer': node.observer | default(false) | bool}) -%}
   {%- endfor -%}
   {{ endpoints }}
@@ -91,11 +91,15 @@ quorate_is_haproxy: "{{ inventory_hostname in quorate_haproxy_hosts }}"
 quorate_haproxy_servers: "{{ quorate_endpoints | rejectattr('witness') | list }}"
 quorate_haproxy_connects_slowly: >-
   {{ quorate_haproxy_check_ssl | bool or quorate_haproxy_servers | map(attribute='region') | unique | list | length > 1 }}
-# The default also stands for a value that only the nodes can resolve, such as ${NAME}.
+# The longest of all members. Only the nodes can resolve ${NAME}, so it counts as 5 s, unless it names a default.
 quorate_detect_ms: >-
-  {%- set found = quorate_config.timings.detect | default('') | lower | regex_findall('^ *([0-9.]+) *(ms|mil|s|m|h)') -%}
   {%- set unit_ms = {'ms': 1, 'mil': 1, 's': 1000, 'm': 60000, 'h': 3600000} -%}
-  {{ (found[0][0] | float * unit_ms[found[0][1]]) | round | int if found | length > 0 else 1500 }}
+  {%- set values = [] -%}
+  {%- for node in quorate_endpoints -%}
+  {%- set found = node.detect | lower | regex_findall('(?:^|:-) *([0-9.]+) *(ms|mil|s|m|h)') -%}
+  {%- set _ = values.append(found[0][0] | float * unit_ms[found[0][1]] if found | length > 0 else 5000) -%}
+  {%- endfor -%}
+  {{ values | max | round | int }}
 # With --check, the CA of a new cluster does not exist.
 quorate_haproxy_all_cas: |
   {{ lookup('ansible.builtin.file', quorate_issued.dir ~ '/ca.crt', errors='ignore' if ansible_check_mode else 'strict') or '' }}
