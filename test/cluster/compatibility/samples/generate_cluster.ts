@@ -128,6 +128,9 @@ test.for(RELEASE_NAMES)("cluster %s", { retry: 1 }, async (release) => {
   expect(await paste(cluster, "quorate pause")).toMatchObject({ code: 0 });
   const { leader, term, system_identifier, ruleset } = await cluster.untilStatus("the pause", ({ paused }) => paused);
   if (leader === null || term === null || system_identifier === null) throw new Error("the cluster has no leader");
+  // The leader records its election in the background.
+  const recorded = `select count(*) from quorate.leadership_history where term = ${term} and evidence ? 'recruited'`;
+  await waitFor("the record of the term", HEAL_MS, async () => (await cluster.queryValue(leader, recorded)) === "1");
 
   const uri = `postgresql://postgres@${HOST}:${cluster.node(leader).pgPort}/postgres`;
   const roles = await dump("pg_dumpall", uri, "--roles-only");
