@@ -3,14 +3,14 @@ import { execFile } from "node:child_process";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import { spawnIdentity } from "../../../src/platform/process/os_user.js";
 import { clusterBinaries } from "../harness/binaries.js";
 import { quorate } from "../harness/command.js";
 import { dedicatedCluster } from "../harness/scenarios.js";
 import { testUser } from "../server_harness/instance.js";
-import { beginUnderLoad } from "./unsupervised.js";
+import { beginUnderLoad, POLL } from "./unsupervised.js";
 
 test("force-remove refuses until a primary without its sidecar is stopped", { tags: ["gate"] }, async (context) => {
   const cluster = await dedicatedCluster(context);
@@ -40,7 +40,9 @@ test("force-remove refuses until a primary without its sidecar is stopped", { ta
     expect(await run(file, "force-remove", "--keep", rebooted, "--yes")).toMatchObject({ refusal });
     expect((await quorate(["explain", "-c", file])).stdout).not.toContain("force-remove");
   }
-  expect((await run(config, "history")).outages).toEqual([]);
+  // The node restarts PostgreSQL without its TCP listener, and has no history to show meanwhile.
+  await expect.poll(() => cluster.logEvents(rebooted, "listener_stopped"), POLL).not.toEqual([]);
+  expect(await vi.waitFor(() => run(config, "history"), POLL)).toMatchObject({ outages: [] });
   await checker.untilCommitOn([leader]);
   checker.stop();
   expect(checker.lostSessions.has(leader)).toBe(false);
