@@ -281,23 +281,28 @@ export async function listByDataDir(dataDir: string): Promise<DataDirProcess[]> 
   return (await dataDirLister(dataDir))();
 }
 
+/** Returns this process if `listByDataDir` would list it, without inspecting any other. */
+export async function findByDataDir(dataDir: string, pid: number): Promise<DataDirProcess | null> {
+  return (await dataDirLister(dataDir, () => [pid]))().find((found) => found.pid === pid) ?? null;
+}
+
 /**
  * Looks up the data directory, and returns a function that lists all PostgreSQL processes whose working directory it is,
  * including the postmaster. The path can be spelled differently or renamed. A hung or failed disk blocks neither step.
  * @throws in either step if a possible match cannot be inspected: an empty list would be mistaken for a fenced server.
  */
-export async function dataDirLister(dataDir: string): Promise<() => DataDirProcess[]> {
+export async function dataDirLister(dataDir: string, candidates = pids): Promise<() => DataDirProcess[]> {
   if (!HAS_PROC) return () => listByPidFile(dataDir);
   const directory = await lookUpDirectory(dataDir);
-  return () => (directory === null ? [] : listIn(directory, dataDir));
+  return () => (directory === null ? [] : listIn(directory, dataDir, candidates()));
 }
 
-function listIn(directory: Directory, dataDir: string): DataDirProcess[] {
+function listIn(directory: Directory, dataDir: string, candidates: readonly number[]): DataDirProcess[] {
   const { stats, responds } = directory;
   const uid = Number(stats.uid);
   // By group: a child sees only the processes that have its own.
   const visibleToOwner = new Map<number, ReadonlySet<number> | null>();
-  return pids().flatMap((pid) => {
+  return candidates.flatMap((pid) => {
     // Most processes belong to root. Letting `readlink` throw for each would take several times as long as this check.
     if (!existsSync(join(PROC, String(pid), "exe")) && maybeOwnerOf(pid, uid) === null) return [];
     try {

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { readIfExists } from "../../platform/exists.js";
 import type { ProcessId } from "../../platform/process/proc_table.js";
-import { listByDataDir } from "../../platform/process/proc_table.js";
+import { findByDataDir } from "../../platform/process/proc_table.js";
 
 /** The contents of postmaster.pid, taken from a single read because PostgreSQL updates the file line by line. */
 export interface PostmasterPid {
@@ -44,6 +44,6 @@ function parseInteger(text: string | undefined): number | null {
 export async function findPostmaster(dataDir: string): Promise<ProcessId | null> {
   const pidFile = await readPostmasterPid(dataDir);
   if (pidFile === null) return null;
-  const postmaster = (await listByDataDir(dataDir)).find(({ pid }) => pid === pidFile.pid);
-  return postmaster === undefined ? null : { pid: postmaster.pid, startTicks: postmaster.startTicks };
+  const postmaster = await findByDataDir(dataDir, pidFile.pid);
+  return postmaster === null ? null : { pid: postmaster.pid, startTicks: postmaster.startTicks };
 }
