@@ -3,6 +3,7 @@ import "../commands/program.js";
 import "../commands/run/sidecar.js";
 import "../commands/status.js";
 
+import { warmUpSidecar } from "../commands/run/warm_up.js";
 import { loadConfig } from "../config/load.js";
 
 const text = `
@@ -20,3 +21,4 @@ postgres:
 `;
 const result = await loadConfig({ file: "/quorate.yaml", text, env: {}, secrets: "skip" });
 if (result.kind === "refused") throw new Error(`the example is invalid: ${JSON.stringify(result.problems)}`);
+warmUpSidecar(result.config);
