@@ -12,12 +12,28 @@ const FLAGS = [
   { flag: "--heap-growing-percent=30", overriddenBy: /--heap[-_]growing/ },
 ];
 
+/** V8 then also shrinks the young generation of a busy process, and compacts the old one. */
+const SMALL_HEAP = {
+  flag: "--optimize-for-size",
+  overriddenBy: /semi[-_]space|heap[-_]growing|optimize[-_]for[-_]size/,
+};
+/** A start allocates so much that the additional collections would delay it. */
+const START_MS = 10_000;
+
 /** One small buffer that stays in use keeps its whole pool allocated, which has 64 kB by default. */
 const BUFFER_POOL_BYTES = 8192;
 
 /** Call this before large modules are loaded. The user's own options to Node.js take precedence. */
 export function limitHeapGrowth(): void {
-  const given = [...process.execArgv, process.env.NODE_OPTIONS].join(" ");
-  for (const { flag, overriddenBy } of FLAGS) if (!overriddenBy.test(given)) setFlagsFromString(flag);
+  for (const flag of FLAGS) setUnlessOverridden(flag);
   Buffer.poolSize = BUFFER_POOL_BYTES;
+}
+
+/** For a process that allocates little once it has started. */
+export function shrinkHeapAfterStart(): void {
+  setTimeout(setUnlessOverridden, START_MS, SMALL_HEAP).unref();
+}
+
+function setUnlessOverridden({ flag, overriddenBy }: (typeof FLAGS)[number]): void {
+  if (!overriddenBy.test([...process.execArgv, process.env.NODE_OPTIONS].join(" "))) setFlagsFromString(flag);
 }
