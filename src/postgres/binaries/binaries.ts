@@ -1,7 +1,7 @@
 /** Finds a PostgreSQL installation that this node can use: design/server.md#postgresql-from-npm */
 
 import { constants } from "node:fs";
-import { access, readdir, realpath } from "node:fs/promises";
+import { access, readdir, realpath, stat } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import { Failure } from "../../core/failure.js";
 import { errorMessage } from "../../platform/errors.js";
@@ -198,6 +198,18 @@ export async function versionOf(binary: string, user?: OsUser): Promise<Pick<Bin
   const version = /\(PostgreSQL\) (\d+(?:\.\d+)?)/.exec(stdout)?.[1];
   if (version === undefined) throw new Error(`unexpected version output ${JSON.stringify(stdout.trim())}`);
   return { version, major: Number.parseInt(version, 10) };
+}
+
+const installedVersions = new Map<string, { readonly ctimeMs: number; readonly version: string }>();
+
+/** Like `versionOf`, but runs the binary only if the file has changed since the last call. */
+export async function installedVersion(binary: string, user?: OsUser): Promise<string> {
+  const { ctimeMs } = await stat(binary);
+  const known = installedVersions.get(binary);
+  if (known?.ctimeMs === ctimeMs) return known.version;
+  const { version } = await versionOf(binary, user);
+  installedVersions.set(binary, { ctimeMs, version });
+  return version;
 }
 
 export class NoBinaries extends Failure {

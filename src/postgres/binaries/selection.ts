@@ -3,7 +3,7 @@
  * installed. This is checked before a running server is stopped.
  */
 import { closeSync, constants, openSync, readlinkSync, readSync } from "node:fs";
-import { open, stat } from "node:fs/promises";
+import { open } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Problem, ReportProblems } from "../../core/messages/postgres_facts.js";
 import { errorMessage, hasCode } from "../../platform/errors.js";
@@ -14,6 +14,7 @@ import {
   type FindBinariesOptions,
   findBinaries,
   InvalidBinDir,
+  installedVersion,
   isExecutable,
   NoBinaries,
   versionOf,
@@ -138,9 +139,6 @@ async function runningBinaries({ dataDir, user }: BinarySelectionOptions): Promi
 
 /** The binaries that this node currently uses. A clone may bring data of another version. */
 export class BinarySelector {
-  /** The ctime of the server binary when its version was last confirmed. */
-  private confirmedCtimeMs: number | null = null;
-
   constructor(
     private readonly options: BinarySelectionOptions,
     private selection: BinarySelection,
@@ -169,11 +167,7 @@ export class BinarySelector {
     const binary = join(binDir, "postgres");
     if (!(await isExecutable(binary))) return false;
     try {
-      const { ctimeMs } = await stat(binary);
-      if (ctimeMs === this.confirmedCtimeMs) return true;
-      if ((await versionOf(binary, this.options.user)).version !== version) return false;
-      this.confirmedCtimeMs = ctimeMs;
-      return true;
+      return (await installedVersion(binary, this.options.user)) === version;
     } catch {
       // An overloaded host is no reason to discard the binaries. The next call checks again.
       return true;

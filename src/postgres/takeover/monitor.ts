@@ -25,7 +25,7 @@ import { DamageMonitor, type DamageOptions } from "./damage_monitor.js";
 import { type DatabaseNeeds, obstacleOf, readDatabaseNeeds } from "./database_needs.js";
 import { evaluateHost, type HostFacts, type MissingLibrary, usesUnversionedCollation } from "./findings.js";
 import { readLibcOrder } from "./libc_order.js";
-import { PackageUpgradeCheck } from "./package_upgrade.js";
+import { packageUpgradeProblems } from "./package_upgrade.js";
 import { ReplayCheck, type ReplayState } from "./replay_check.js";
 import { SoleSlotsFile } from "./sole_slots_file.js";
 
@@ -71,7 +71,6 @@ export class TakeoverMonitor {
   readonly soleSlots: SoleSlotsFile;
   private soleSlotsTerm: number | null = null;
   private readonly passes: Periodic;
-  private readonly packageUpgrade: PackageUpgradeCheck;
   /** By OID. */
   private readonly databases = new Map<string, DatabaseRecord>();
   private available: { readonly readMs: number; readonly versions: HostFacts["available"] } | null = null;
@@ -85,7 +84,6 @@ export class TakeoverMonitor {
   private lastReported = "";
 
   constructor(private readonly options: Options) {
-    this.packageUpgrade = new PackageUpgradeCheck(options.self);
     this.damage = new DamageMonitor(options, (findings) => {
       this.damageFindings = findings;
       this.publish();
@@ -137,7 +135,7 @@ export class TakeoverMonitor {
       if (unread.length > 1) await delay(PAUSE_BETWEEN_DATABASES_MS, undefined, { ref: false });
     }
     await this.evaluate(instance, server, versions);
-    this.options.reportProblems("package", await this.packageUpgrade.problems(instance, server.version));
+    this.options.reportProblems("package", await packageUpgradeProblems(this.options.self, instance, server.version));
   }
 
   private mostOverdue(databases: readonly DatabaseEntry[]): DatabaseEntry[] {
