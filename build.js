@@ -32,7 +32,6 @@ const LOCAL_MODULES = join(ROOT, "node_modules");
 const ENTRIES = {
   main: "startup/load.ts",
   no_debugger: "platform/process/no_debugger.ts",
-  start: "startup/start.ts",
   fill_compile_cache: "startup/fill_compile_cache.ts",
   base_backup_child: "postgres/clone/base_backup_child.ts",
   prewarm_child: "features/prewarm/prewarm_child.ts",
@@ -153,19 +152,20 @@ async function bundle(modules, outdir = DIST) {
   // Written, because on macOS a copy keeps the modification time and would count as stale.
   for (const path of SCRIPTS) writeFileSync(join(outdir, basename(path)), readFileSync(join(ROOT, "src", path)));
   const programHash = await bundleProgram(build, common, outdir);
-  return build({
+  const esm = {
     ...common,
     define: { ...common.define, PROGRAM_HASH: JSON.stringify(programHash) },
-    entryPoints: Object.entries(ENTRIES).map(([out, path]) => ({ out, in: join("src", path) })),
     outdir,
-    metafile: true,
-    splitting: true,
     format: "esm",
     // CommonJS dependencies need `require`.
     banner: {
       js: 'import { createRequire as requireOf } from "node:module"; const require = requireOf(import.meta.url);',
     },
-  });
+  };
+  // Every command loads this file first. It has no state to share, and would otherwise import seven others.
+  await build({ ...esm, entryPoints: ["src/startup/start.ts"] });
+  const entryPoints = Object.entries(ENTRIES).map(([out, path]) => ({ out, in: join("src", path) }));
+  return build({ ...esm, entryPoints, metafile: true, splitting: true });
 }
 
 /** Installs the compiler and the bundler temporarily, in the versions pinned by package-lock.json. */

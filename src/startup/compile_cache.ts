@@ -14,7 +14,7 @@ declare const PROGRAM_HASH: string;
 /** What build.js wraps the modules in. */
 type Program = (require: NodeJS.Require, moduleUrl: string, isWarmUp: boolean) => Promise<void>;
 
-const MAIN_URL = new URL("main.js", import.meta.url).href;
+export const MAIN_URL = new URL("main.js", import.meta.url).href;
 const PROGRAM = fileURLToPath(new URL("program.js", import.meta.url));
 const CACHE = fileURLToPath(
   new URL(`compile_cache/${PROGRAM_HASH}-${process.version}-${process.arch}`, import.meta.url),

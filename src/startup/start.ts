@@ -1,8 +1,8 @@
 /** Starts the command from the compile cache if there is one, and otherwise from its modules. */
-import { loadCachedProgram } from "./compile_cache.js";
+import { loadCachedProgram, MAIN_URL } from "./compile_cache.js";
 
 // Until no_debugger.ts has been loaded.
 process.on("SIGUSR1", () => undefined);
 
 const runCached = loadCachedProgram();
-await (runCached === null ? import("./load.js") : runCached());
+await (runCached === null ? import(MAIN_URL) : runCached());
