@@ -12,7 +12,7 @@ const FLAGS = [
   { flag: "--heap-growing-percent=30", overriddenBy: /--heap[-_]growing/ },
 ];
 
-/** V8 then also shrinks the young generation of a busy process, and compacts the old one. */
+/** V8 then compacts and shrinks the heap after it has grown, without waiting until the process is idle. */
 const SMALL_HEAP = {
   flag: "--optimize-for-size",
   overriddenBy: /semi[-_]space|heap[-_]growing|optimize[-_]for[-_]size/,
