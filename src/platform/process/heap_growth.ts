@@ -12,13 +12,15 @@ const FLAGS = [
   { flag: "--heap-growing-percent=30", overriddenBy: /--heap[-_]growing/ },
 ];
 
-/** V8 then compacts and shrinks the heap after it has grown, without waiting until the process is idle. */
-const SMALL_HEAP = {
-  flag: "--optimize-for-size",
-  overriddenBy: /semi[-_]space|heap[-_]growing|optimize[-_]for[-_]size/,
-};
-/** A start allocates so much that the additional collections would delay it. */
-const START_MS = 10_000;
+/**
+ * V8 compacts and shrinks the heap once after a start, but with this flag it does so also in a busy process. The flag
+ * would delay the start itself, and afterwards would double the pause of each full collection.
+ */
+const SHRINKING = [
+  { afterMs: 10_000, flag: "--optimize-for-size" },
+  { afterMs: 60_000, flag: "--no-optimize-for-size" },
+];
+const SHRINKING_OVERRIDDEN_BY = /semi[-_]space|heap[-_]growing|optimize[-_]for[-_]size/;
 
 /** One small buffer that stays in use keeps its whole pool allocated, which has 64 kB by default. */
 const BUFFER_POOL_BYTES = 8192;
@@ -31,7 +33,8 @@ export function limitHeapGrowth(): void {
 
 /** For a process that allocates little once it has started. */
 export function shrinkHeapAfterStart(): void {
-  setTimeout(setUnlessOverridden, START_MS, SMALL_HEAP).unref();
+  for (const { afterMs, flag } of SHRINKING)
+    setTimeout(() => setUnlessOverridden({ flag, overriddenBy: SHRINKING_OVERRIDDEN_BY }), afterMs).unref();
 }
 
 function setUnlessOverridden({ flag, overriddenBy }: (typeof FLAGS)[number]): void {

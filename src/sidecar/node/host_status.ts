@@ -8,7 +8,7 @@ import { LatencyMonitor } from "./latency_monitor.js";
 import type { NodeContext, Service } from "./service.js";
 
 const OOM_SCORE_ADJ = "/proc/self/oom_score_adj";
-const RELEASE_INTERVAL_MS = 30_000;
+const RELEASE_INTERVAL_MS = 5000;
 
 /** All built modules are directly in dist. */
 export const MEMORY_LOCK_PATH = fileURLToPath(new URL(`../${MEMORY_LOCK_ADDON}`, import.meta.url));

@@ -15,8 +15,10 @@ const allocate = (count) => { for (let i = 0; i < count; i++) kept[i] = JSON.par
 const youngMb = () => getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space").space_size / 2 ** 20;
 allocate(5e5);
 limitHeapGrowth();
-globalThis.setTimeout = (run, _, ...args) => ({ unref: () => run(...args) });
+const timers = [];
+globalThis.setTimeout = (run) => ({ unref: () => timers.push(run) });
 shrinkHeapAfterStart();
+timers[0]();
 for (let i = 0; i < 10_000 && youngMb() > ${SMALL_MB}; i++) await setImmediate(allocate(1000));
 console.log(youngMb());
 `;
