@@ -3,7 +3,7 @@
 #   docker compose up --build
 x-node: &node
   # Only the `certificates` service builds the image, because concurrent builds of one tag would fail. The nodes wait for it.
-  image: &image quorate:0.9.0-dev-pg${POSTGRES:-15}
+  image: &image quorate:0.9.0-pg${POSTGRES:-15}
   pull_policy: never
   restart: unless-stopped
   # Time for a switchover and a clean PostgreSQL shutdown.
