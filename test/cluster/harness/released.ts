@@ -16,6 +16,7 @@ export const RELEASES = {
   "0.6.0": "807b19bb",
   "0.7.0": "ea7d7be66",
   "0.8.0": "ad5addc4e",
+  "0.9.0": "1671d3837",
 } as const;
 export type Release = keyof typeof RELEASES;
 export const RELEASE_NAMES = Object.keys(RELEASES) as readonly Release[];
